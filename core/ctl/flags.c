@@ -78,9 +78,6 @@ void flags_fini(struct flags *flags)
     buf_fini(&flags->error);
 }
 
-/* Bit in a mask of local flags which means that all global flags are allowed, too. */
-#define GLOBAL_BIT (UINT64_C(1) << 63)
-
 static bool allowed(size_t flag, uint64_t local)
 {
     return (local & (flag < F_LOCAL_FIRST ? GLOBAL_BIT : F_BIT(flag))) != 0;
@@ -158,66 +155,47 @@ static int give(struct flags *flags, enum flag flag, const char *text)
     return err;
 }
 
-/* Parses "--name", "--name=value" or "--name value". `next` is the following word, NULL if there is
- * none; *used is set if it was the value. */
-static int parse_long(struct flags *flags, const char *word, const char *next, uint64_t local,
-                      bool *used)
+struct flag_word flags_split(const char *word, const char *next, uint64_t local)
 {
-    struct slice name = slice_str(word + 2);
-    ptrdiff_t equals = slice_find(name, '=');
-    const char *text = equals >= 0 ? word + 2 + equals + 1 : NULL;
-    name.len = equals >= 0 ? (size_t)equals : name.len;
-    if (slice_eq_str(name, "help")) {
-        flags->help = true;
-        return 0;
+    struct flag_word split = {0};
+    if (word[1] == '-') {
+        const ptrdiff_t equals = slice_find(slice_str(word), '=');
+        split.name = equals >= 0 ? slice_of(word + 2, (size_t)equals - 2) : slice_str(word + 2);
+        split.flag = find_long(split.name, local);
+        split.is_help = slice_eq_str(split.name, "help");
+        split.value = equals >= 0 ? word + equals + 1 : NULL;
+    } else {
+        const char *rest = word[2] == '=' ? word + 3 : word + 2;
+        split.name = slice_of(word + 1, 1);
+        split.flag = find_short(word[1], local);
+        split.is_help = word[1] == 'h';
+        split.value = word[2] != '\0' ? rest : NULL;
     }
-    size_t flag = find_long(name, local);
-    if (flag == F_COUNT) {
-        buf_add_str(&flags->error, "unknown flag: --");
-        buf_add_slice(&flags->error, name);
-        return ERR_USAGE;
+    if (split.value == NULL && split.flag < F_COUNT) {
+        split.takes_next = flag_specs[split.flag].kind != FLAG_BOOL;
+        split.value = split.takes_next ? next : "true";
     }
-    if (text == NULL && flag_specs[flag].kind == FLAG_BOOL) {
-        text = "true";
-    }
-    if (text == NULL) {
-        text = next;
-        *used = true;
-    }
-    if (text == NULL) {
-        buf_add_str(&flags->error, "flag needs an argument: --");
-        buf_add_slice(&flags->error, name);
-        return ERR_USAGE;
-    }
-    return give(flags, (enum flag)flag, text);
+    return split;
 }
 
-/* Parses "-n value", "-nvalue", "-n=value" or, for a boolean, "-n". */
-static int parse_short(struct flags *flags, const char *word, const char *next, uint64_t local,
-                       bool *used)
+static int parse_flag(struct flags *flags, const char *word, const struct flag_word *split)
 {
-    char c = word[1];
-    if (c == 'h') {
+    const bool is_known = split->flag < F_COUNT;
+    if (split->is_help) {
         flags->help = true;
         return 0;
     }
-    size_t flag = find_short(c, local);
-    if (flag == F_COUNT) {
-        buf_printf(&flags->error, "unknown shorthand flag: '%c' in %s", c, word);
-        return ERR_USAGE;
+    if (is_known && split->value != NULL) {
+        return give(flags, (enum flag)split->flag, split->value);
     }
-    const char *text = word[2] == '=' ? word + 3 : word + 2;
-    if (word[2] == '\0' && flag_specs[flag].kind == FLAG_BOOL) {
-        text = "true";
-    } else if (word[2] == '\0') {
-        text = next;
-        *used = true;
+    if (word[1] == '-') {
+        buf_printf(&flags->error, "%s: --", is_known ? "flag needs an argument" : "unknown flag");
+        buf_add_slice(&flags->error, split->name);
+    } else {
+        buf_printf(&flags->error, "%s: '%c' in %s",
+                   is_known ? "flag needs an argument" : "unknown shorthand flag", word[1], word);
     }
-    if (text == NULL) {
-        buf_printf(&flags->error, "flag needs an argument: '%c' in %s", c, word);
-        return ERR_USAGE;
-    }
-    return give(flags, (enum flag)flag, text);
+    return ERR_USAGE;
 }
 
 int flags_parse(struct flags *flags, const char *const *words, size_t count, uint64_t skipped,
@@ -238,10 +216,10 @@ int flags_parse(struct flags *flags, const char *const *words, size_t count, uin
             flags->args_before += flags->separated ? 0 : 1;
         } else if (strcmp(word, "--") == 0) {
             flags->separated = true;
-        } else if (word[1] == '-') {
-            err = parse_long(flags, word, next, local, &used);
         } else {
-            err = parse_short(flags, word, next, local, &used);
+            const struct flag_word split = flags_split(word, next, local);
+            err = parse_flag(flags, word, &split);
+            used = split.takes_next;
         }
         if (err != 0 || flags->help) {
             return err;

@@ -166,6 +166,8 @@ enum flag {
 #define F_LOCAL_FIRST F_AUTO_COMPACT
 /* The local flags that a command accepts are a mask of these bits. */
 #define F_BIT(flag) (UINT64_C(1) << ((flag)-F_LOCAL_FIRST))
+/* Bit in a mask of local flags which means that all global flags are allowed, too. */
+#define GLOBAL_BIT (UINT64_C(1) << 63)
 _Static_assert(F_COUNT - F_LOCAL_FIRST <= 63, "each local flag has a bit");
 
 struct flag_spec {
@@ -197,6 +199,19 @@ struct flags {
     struct buf error; /* error message of flags_parse or flags_from_vars */
     struct mem *mem;
 };
+
+/* One flag as it is written. */
+struct flag_word {
+    size_t flag; /* F_COUNT: the command has no such flag */
+    struct slice name;
+    const char *value; /* NULL: it has none */
+    bool takes_next;   /* the value is the following word */
+    bool is_help;
+};
+
+/* Splits a word that begins with a dash, other than `-` and `--`. `next` is the following word, or
+ * NULL. */
+struct flag_word flags_split(const char *word, const char *next, uint64_t local);
 
 void flags_init(struct flags *flags, struct mem *mem);
 void flags_fini(struct flags *flags);

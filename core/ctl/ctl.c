@@ -418,10 +418,8 @@ const struct command *ctl_command(const char *group, const char *name)
     return count == 1 ? begins : NULL;
 }
 
-/* Finds the command among the words, skipping flags. Sets in *named the positions of the words that
- * name it, and *unknown to a word that is no command. Returns NULL if there is no command. */
-static const struct command *find_command(const char *const *words, size_t count, uint64_t *named,
-                                          const char **unknown)
+const struct command *ctl_find_command(const char *const *words, size_t count, uint64_t *named,
+                                       const char **unknown)
 {
     const struct command *found = NULL;
     for (size_t i = 0; i < count && i < 64; i++) {
@@ -445,67 +443,6 @@ static const struct command *find_command(const char *const *words, size_t count
     return found;
 }
 
-static bool is_endless(const struct command *command, const struct flags *flags)
-{
-    return command->run == command_watch || command->run == command_elect ||
-           command->run == command_make_mirror ||
-           (command->run == command_lock && flags->arg_count == 1) ||
-           (command->run == command_lease_keep_alive && !flag_bool(flags, F_ONCE));
-}
-
-static int64_t shortest_timeout_ns(const struct flags *flags)
-{
-    int64_t request_ns = flag_number(flags, F_COMMAND_TIMEOUT);
-    int64_t login_ns = flags->values[F_USER].given ? flag_number(flags, F_DIAL_TIMEOUT) : 0;
-    return login_ns > 0 && login_ns < request_ns ? login_ns : request_ns;
-}
-
-static int needed_minor(const struct command *command, const struct flags *flags)
-{
-    int minor = MINOR_OLDEST;
-    for (int flag = F_LOCAL_FIRST; flag < F_COUNT; flag++) {
-        while (minor < MINOR_NEWEST && flags->values[flag].given &&
-               (command_flags(command, minor) & F_BIT(flag)) == 0) {
-            minor++;
-        }
-    }
-    return minor;
-}
-
-int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line, struct buf *error)
-{
-    uint64_t named = 0;
-    const char *unknown = NULL;
-    struct flags flags;
-    *line = (struct ctl_line){.name = "", .subcommand = ""};
-    const struct command *command = find_command(words, count, &named, &unknown);
-    if (unknown != NULL && strcmp(unknown, "help") == 0) {
-        return 0;
-    }
-    flags_init(&flags, error->mem);
-    int err = flags_parse(&flags, words, count, named, command_flags(command, MINOR_NEWEST));
-    if (command != NULL && command->run == NULL && flags.arg_count > 0) {
-        buf_printf(error, "unknown command \"%s %s\"", command->name, flags.args[0]);
-        err = ERR_USAGE;
-    } else if (unknown != NULL) {
-        buf_printf(error, "unknown command \"%s\"", unknown);
-        err = ERR_USAGE;
-    } else if (err != 0) {
-        buf_add_slice(error, buf_slice(&flags.error));
-    } else if (command != NULL && command->run != NULL && !flags.help) {
-        line->name = command->group != NULL ? command->group : command->name;
-        line->subcommand = command->group != NULL ? command->name : "";
-        line->minor = needed_minor(command, &flags);
-        line->endless = is_endless(command, &flags);
-        line->timeout_ns = shortest_timeout_ns(&flags);
-        line->argument = flags.arg_count > 0 ? flags.args[0] : NULL;
-        line->has_endpoints = flags.values[F_ENDPOINTS].given;
-        line->etcd_format = flag_bool(&flags, F_ETCD_FORMAT);
-    }
-    flags_fini(&flags);
-    return err;
-}
-
 /* Executes the command line. If its first word is `help`, prints the help of the named command. */
 static void run(struct ctl *ctl)
 {
@@ -518,7 +455,7 @@ static void run(struct ctl *ctl)
         words++;
         count--;
     }
-    const struct command *command = find_command(words, count, &named, &unknown);
+    const struct command *command = ctl_find_command(words, count, &named, &unknown);
     if (unknown != NULL && !help) {
         ctl_warn(ctl,
                  "Error: unknown command \"%s\" for \"quoratectl\"\n"

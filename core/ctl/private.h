@@ -180,6 +180,10 @@ void ctl_discover_fini(struct ctl *ctl);
 /* Returns the command with that name in the group (NULL: without a group), or the only one whose
  * name begins so; NULL if there is none. */
 const struct command *ctl_command(const char *group, const char *name);
+/* Finds the command among the words, skipping flags. Sets in *named the positions of the words that
+ * name it, and *unknown to a word that is no command. Returns NULL if there is no command. */
+const struct command *ctl_find_command(const char *const *words, size_t count, uint64_t *named,
+                                       const char **unknown);
 
 /* Sets ctl->endpoints from --endpoints or, with --cluster, from the member list; then calls
  * `known`. Checks --write-out first. After an error, ends the program. Defined in

@@ -39,11 +39,12 @@ static const char *rejection_of(const struct ctl_action *ctl, struct mem *mem)
 {
     const char **words = words_of(ctl, mem);
     struct buf error = {.mem = mem};
-    struct ctl_line line;
-    if (ctl_line_read(words + 1, ctl->word_count, &line, &error) != 0) {
+    const struct ctl_line *line = ctl->line;
+    if (line->is_refused) {
         return NULL; /* an error of the file, or a command of etcd's own tools */
     }
-    if (strcmp(line.subcommand, "save") == 0 && ctl->via.count > 1 && !line.has_endpoints) {
+    if (ctl_line_is(line, "snapshot", "save") && ctl->via.count > 1 &&
+        ctl_line_flag(line, "endpoints") == NULL) {
         return "a snapshot comes from one member, but `via` names several";
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
@@ -57,8 +58,8 @@ static const char *rejection_of(const struct ctl_action *ctl, struct mem *mem)
     if (task_start(task, &start)) {
         (void)platform_advance(platform, platform->engine->now_ns, UINT64_MAX);
     }
-    bool reads_no_file = strcmp(line.name, "member") == 0 || strcmp(line.name, "lease") == 0 ||
-                         strcmp(line.name, "compaction") == 0;
+    bool reads_no_file = ctl_line_is(line, "member", NULL) || ctl_line_is(line, "lease", NULL) ||
+                         ctl_line_is(line, "compaction", NULL);
     if (task->state == TASK_EXITED &&
         (task->exit_code == CTL_EXIT_ARGUMENTS || (task->exit_code != 0 && reads_no_file))) {
         struct slice text = task_output(task, ENV_STDERR);
@@ -81,8 +82,8 @@ void command_warnings(const struct scenario *cases, struct buf *out)
             const struct step *step = &s->steps[i];
             const struct ctl_action *ctl = &step->action.ctl;
             /* The results of earlier steps are not known yet. */
-            if (step->action.kind != ACTION_CTL || ctl->script != NULL || ctl->use_count > 0 ||
-                step->drawn || step->round > 1 || step_expects_failure(step)) {
+            if (ctl->line == NULL || ctl->use_count > 0 || step->drawn || step->round > 1 ||
+                step_expects_failure(step)) {
                 continue;
             }
             const char *why = rejection_of(ctl, out->mem);

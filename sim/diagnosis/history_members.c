@@ -1,6 +1,7 @@
 /* Chooses the steps and the events of members that belong to a failure. */
 #include "history.h"
 #include "rules/table.h"
+#include "scenario/command.h"
 #include "scenario/driver.h"
 
 #define RIVAL_NS          (100 * MS_NS) /* a shorter time with two leaders is usual */
@@ -80,8 +81,8 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
         return named == 0 || (named & h->scene->members) != 0 ? CLUE_STEPS : CLUE_OTHER_STEPS;
     }
     if (row->op != SIZE_MAX) {
-        const char *command = h->journal->ops.items[row->op].arg;
-        return strstr(command, "snapshot restore ") != NULL ? CLUE_EPOCH : CLUE_END_OF_LIST;
+        const struct ctl_action *ctl = &h->journal->s->steps[row->step].action.ctl;
+        return ctl_action_is(ctl, "snapshot", "restore") ? CLUE_EPOCH : CLUE_END_OF_LIST;
     }
     if (row->event == ROW_SAYS_ELECTED || row->event == ROW_SAYS_STEPPED_DOWN) {
         return CLUE_LEADERS;

@@ -3,9 +3,8 @@
 #include "base/bisect.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "ctl/line.h"
 #include "scenario/effect.h"
-
-#define ENDPOINTS_FLAG "--endpoints"
 
 static void add_addresses(const struct journal *journal, struct slice list, struct endpoints *e)
 {
@@ -26,8 +25,12 @@ static void add_flag(const struct journal *journal, const struct ctl_action *ctl
                      struct endpoints *e)
 {
     struct buf text = {.mem = journal->mem};
-    bool is_value = false;
-    for (const struct word *word = ctl->words; word < ctl->words + ctl->word_count; word++) {
+    for (size_t i = 0; ctl->line != NULL && i < ctl->line->flag_count; i++) {
+        const struct ctl_flag *flag = &ctl->line->flags[i];
+        const struct word *word = &ctl->words[flag->value_word];
+        if (!slice_eq_str(flag->name, "endpoints")) {
+            continue;
+        }
         buf_clear(&text);
         for (const struct word_part *p = word->parts; p < word->parts + word->count; p++) {
             if (p->kind == PART_TEXT) {
@@ -37,12 +40,11 @@ static void add_flag(const struct journal *journal, const struct ctl_action *ctl
                 buf_add_str(&text, p->kind == PART_CLIENT ? spec->client_url : spec->peer_url);
             }
         }
-        if (is_value) {
-            add_addresses(journal, buf_slice(&text), e);
-        } else if (slice_starts_with(buf_slice(&text), ENDPOINTS_FLAG "=")) {
-            add_addresses(journal, slice_from(buf_slice(&text), strlen(ENDPOINTS_FLAG "=")), e);
+        struct slice list = buf_slice(&text);
+        if (flag->value_word == flag->word) {
+            (void)slice_cut(&list, '=');
         }
-        is_value = slice_eq_str(buf_slice(&text), ENDPOINTS_FLAG);
+        add_addresses(journal, list, e);
     }
     buf_fini(&text);
 }

@@ -158,6 +158,19 @@ static const char *after_header(const struct op *op, const char *output)
     return end != NULL ? end + 1 + (end[1] == ',') : NULL;
 }
 
+static bool is_single_renewal(const struct ctl_action *ctl)
+{
+    uint64_t requests = 0;
+    bool renews = false;
+    for (size_t i = 0; i < ctl->call_count; i++) {
+        if (call_item_sends(&ctl->calls[i])) {
+            requests += call_item_times(&ctl->calls[i]);
+            renews = strcmp(ctl->calls[i].method, "LeaseKeepAlive") == 0;
+        }
+    }
+    return renews && requests == 1;
+}
+
 /* Appends the output of a command. A step with `calls` tells when it sent its first one, if it
  * waited before that, and outside of a story has its last response in place of its JSON.
  * `arrived` is its last response that has a row of its own; it may be NULL. */
@@ -200,7 +213,7 @@ static void print_result(struct printing *t, const struct row *row, const char *
     } else {
         print_output(t, output, out);
     }
-    if (fields != NULL && strcmp(op->arg, "LeaseKeepAlive") == 0 &&
+    if (fields != NULL && is_single_renewal(&journal->s->steps[row->step].action.ctl) &&
         strstr(fields, "\"TTL\":") == NULL) {
         buf_add_str(out, ": the lease has ended");
     }

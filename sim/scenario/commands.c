@@ -1,6 +1,7 @@
 /* Reads the actions of steps that run quoratectl: `ctl`, and its short forms `transfer` and
  * `compact`. */
-#include "ctl/ctl.h"
+#include "ctl/line.h"
+#include "scenario/command.h"
 #include "steps.h"
 
 /* Looks up the members that the command names by ${…}. To be called when a member that the command
@@ -22,67 +23,6 @@ static void resolve_words(struct parser *p, struct ctl_action *ctl)
             }
         }
     }
-}
-
-/* Reads the command as quoratectl will. Returns why quoratectl refuses it, or NULL. The values of
- * placeholders are not known yet; a digit stands for each. */
-static const char *read_line(struct mem *mem, const struct ctl_action *ctl, struct ctl_line *line)
-{
-    const char **words = mem_zalloc(mem, ctl->word_count + 1, sizeof(words[0]));
-    struct buf error = {.mem = mem};
-    for (size_t i = 0; i < ctl->word_count; i++) {
-        struct buf word = {.mem = mem};
-        for (size_t k = 0; k < ctl->words[i].count; k++) {
-            const struct word_part *part = &ctl->words[i].parts[k];
-            buf_add_str(&word, part->kind == PART_TEXT ? part->text : "1");
-        }
-        words[i] = buf_cstr(&word);
-        for (size_t k = 0; k < ctl->use_count; k++) {
-            words[i] = scenario_replace(mem, words[i], ctl->uses[k].text, "1");
-        }
-    }
-    return ctl_line_read(words, ctl->word_count, line, &error) != 0 ? buf_cstr(&error) : NULL;
-}
-
-static bool word_is(const struct ctl_action *ctl, size_t i, const char *text)
-{
-    return i < ctl->word_count && ctl->words[i].count == 1 &&
-           ctl->words[i].parts[0].kind == PART_TEXT &&
-           strcmp(ctl->words[i].parts[0].text, text) == 0;
-}
-
-enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem *mem)
-{
-    struct ctl_line line;
-    bool may_restore = false;
-    static const char *const only_of_etcd[] = {[TOOL_BACKUP] = "backup",
-                                               [TOOL_HASHKV] = "hashkv",
-                                               [TOOL_MIGRATE] = "migrate",
-                                               [TOOL_DOWNGRADE] = "downgrade"};
-    for (enum tool_command tool = TOOL_BACKUP; tool <= TOOL_DOWNGRADE; tool++) {
-        if (word_is(ctl, 0, only_of_etcd[tool])) {
-            return tool;
-        }
-    }
-    if (ctl->names_program && word_is(ctl, 0, "snapshot") && word_is(ctl, 1, "status")) {
-        return TOOL_STATUS;
-    }
-    for (size_t i = 0; i < ctl->word_count; i++) {
-        may_restore = may_restore || word_is(ctl, i, "restore");
-        const struct word *w = &ctl->words[i];
-        if (word_is(ctl, 0, "defrag") && w->count > 0 && w->parts[0].kind == PART_TEXT &&
-            slice_starts_with(slice_str(w->parts[0].text), "--data-dir")) {
-            return read_line(mem, ctl, &line) == NULL ? TOOL_DEFRAG : TOOL_NONE;
-        }
-    }
-    if (!may_restore) {
-        return TOOL_NONE;
-    }
-    /* The tool may have options that quoratectl lacks. */
-    bool restores = read_line(mem, ctl, &line) == NULL
-                        ? strcmp(line.subcommand, "restore") == 0
-                        : word_is(ctl, 0, "snapshot") && word_is(ctl, 1, "restore");
-    return restores ? TOOL_RESTORE : TOOL_NONE;
 }
 
 bool step_expects_failure(const struct step *step)
@@ -156,18 +96,17 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
                        "`ctl` has the words after \"%s\", for instance `put color blue`", first);
         return;
     }
-    struct ctl_line line;
-    r->refusal = read_line(p->mem, ctl, &line);
-    ctl->minor = line.minor;
-    enum tool_command tool = scenario_tool_command(ctl, p->mem);
+    r->refusal = ctl_action_parse(ctl, p->mem);
+    const struct ctl_line *line = ctl->line;
+    ctl->minor = line->minor;
+    enum tool_command tool = scenario_tool_command(ctl);
     if (r->refusal != NULL && tool != TOOL_NONE &&
-        (tool != TOOL_RESTORE || strstr(ctl->text, "--initial-memory-map-size") != NULL)) {
+        (tool != TOOL_RESTORE || ctl_line_flag(line, "initial-memory-map-size") != NULL)) {
         r->refusal = NULL; /* only the tools of etcd have this; they are asked before a run */
     }
-    r->refusal = r->refusal != NULL ? r->refusal : name_for_id(p, &line);
-    if (strcmp(line.name, "member") == 0 && strcmp(line.subcommand, "add") == 0 &&
-        line.argument != NULL) {
-        member_announce(p, t, ctl, line.argument);
+    r->refusal = r->refusal != NULL ? r->refusal : name_for_id(p, line);
+    if (!line->is_refused && ctl_line_is(line, "member", "add") && line->argument != NULL) {
+        member_announce(p, t, ctl, line->argument);
     }
     resolve_words(p, ctl);
 }
@@ -185,6 +124,7 @@ static void set_command(struct parser *p, struct ctl_action *ctl, const char *na
         ctl->words[i].parts[0] = parts[i];
         ctl->words[i].count = 1;
     }
+    (void)ctl_action_parse(ctl, p->mem);
 }
 
 /* Reads `transfer: n2`, short for `move-leader ID`, sent to the leader. */

@@ -1,5 +1,7 @@
 #include "scenario/etcd_differs.h"
 
+#include "scenario/command.h"
+
 #include <string.h>
 
 enum difference {
@@ -42,10 +44,7 @@ static unsigned of_action(const struct action *a)
 {
     switch (a->kind) {
     case ACTION_DISK: return of_disk(disk_action_faults(&a->disk));
-    case ACTION_CTL:
-        return a->ctl.text != NULL && slice_starts_with(slice_str(a->ctl.text), "defrag")
-                   ? 1U << DEFRAGMENT
-                   : 0;
+    case ACTION_CTL: return ctl_action_is(&a->ctl, "defrag", NULL) ? 1U << DEFRAGMENT : 0;
     case ACTION_LINK: return a->link.fault.bytes_per_second != 0 ? 1U << NARROW_LINK : 0;
     case ACTION_START:
         return a->dir == DIR_EMPTY || a->dir == DIR_MEMBER || a->dir == DIR_SAVED

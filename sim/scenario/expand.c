@@ -250,7 +250,7 @@ struct gathering {
 static void gather(struct gathering *g, const struct tree *t)
 {
     ARRAY_ROOM(g->e->p->mem, g->items, g->count, g->cap);
-    g->items[g->count++] = (struct expanded){t, g->e->round, g->repeats, RELAY_NONE};
+    g->items[g->count++] = (struct expanded){t, g->e->round, g->repeats};
 }
 
 static struct tree *without(struct expansion *e, const struct tree *map, const char *key)
@@ -315,7 +315,6 @@ static void gather_relay(struct gathering *g, const struct tree *t)
     }
     for (size_t i = 0; steps != NULL && i < steps->count; i++) {
         gather(g, steps->items[i]);
-        g->items[g->count - 1].relay_part = relay_part_of(steps->items[i]);
     }
     gather_label(g, t);
 }

@@ -35,7 +35,6 @@ struct expanded {
     const struct tree *tree;
     int round; /* round of `repeat` to which the item belongs, from 1; 0: outside of `repeat` */
     struct position repeats; /* position in the file of the `repeat` to which the item belongs */
-    enum relay_part relay_part;
 };
 size_t expand_list(struct expansion *e, const struct tree *list, bool steps,
                    struct expanded **items);
@@ -48,7 +47,5 @@ void sweep_read(struct parser *p, const struct expansion *e, const struct tree *
 /* Returns the list of steps for this step with `relay`; NULL after a mistake. The keys that they
  * write have `number`, which has to differ for each relay of a timeline. */
 const struct tree *relay_steps(struct parser *p, const struct tree *step, size_t number);
-/* Returns what one of these steps does. */
-enum relay_part relay_part_of(const struct tree *step);
 
 #endif

@@ -2,12 +2,13 @@
  */
 #include "parser.h"
 
-static bool has_command(const struct scenario *s, const char *word, const char *without)
+#include "scenario/command.h"
+
+static bool changes_members(const struct scenario *s)
 {
     for (size_t i = 0; i < s->step_count; i++) {
-        const char *command = s->steps[i].action.ctl.text;
-        if (command != NULL && strstr(command, word) != NULL &&
-            (without == NULL || strstr(command, without) == NULL)) {
+        const struct ctl_action *ctl = &s->steps[i].action.ctl;
+        if (ctl_action_is(ctl, "member", NULL) && !ctl_action_is(ctl, "member", "list")) {
             return true;
         }
     }
@@ -24,15 +25,10 @@ static bool forces(const struct flag_list *flags)
     return false;
 }
 
-static bool has_word(const struct ctl_action *ctl, const char *word)
+static bool may_promote(const struct ctl_action *ctl)
 {
-    for (size_t i = 0; i < ctl->word_count; i++) {
-        const struct word_part *part = &ctl->words[i].parts[0];
-        if (part->kind == PART_TEXT && strcmp(part->text, word) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return ctl_action_is(ctl, "member", "promote") || ctl_action_is_on(ctl, "auto-promote") ||
+           ctl_action_is(ctl, "snapshot", "restore");
 }
 
 bool scenario_stays_learner(const struct scenario *s, size_t member)
@@ -44,16 +40,16 @@ bool scenario_stays_learner(const struct scenario *s, size_t member)
     }
     if (s->from.given) {
         /* Its steps may have been drawn, and then the clients could not know them. */
-        return m->stayed_learner || (learner && !has_command(s, "member", "list"));
+        return m->stayed_learner || (learner && !changes_members(s));
     }
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;
-        bool adds = has_word(&a->ctl, "add") && has_word(&a->ctl, m->name);
-        bool as_learner = has_word(&a->ctl, "--learner") || has_word(&a->ctl, "--learner=true");
-        if ((adds && !as_learner) || forces(&a->flags)) {
+        bool adds = ctl_action_adds_member(&a->ctl, m->name);
+        if ((adds && !ctl_action_is_on(&a->ctl, "learner")) || may_promote(&a->ctl) ||
+            forces(&a->flags)) {
             return false;
         }
         learner = learner || adds;
     }
-    return learner && !has_command(s, "promote", NULL) && !has_command(s, "restore", NULL);
+    return learner;
 }

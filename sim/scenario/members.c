@@ -4,6 +4,7 @@
 
 #include "base/fmt.h"
 #include "base/url.h"
+#include "ctl/line.h"
 #include "scenario/name.h"
 
 #define POD_NAME_MAX 63
@@ -422,40 +423,20 @@ void learners_check(struct parser *p)
     }
 }
 
-/* Returns the word of the command that contains the value of a flag, from `--flag=VALUE` or `--flag
- * VALUE`; NULL if the flag is not given. The value begins after *skip characters of the word. */
-static const struct word *flag_value(const struct ctl_action *ctl, const char *flag, size_t *skip)
-{
-    size_t len = strlen(flag);
-    for (size_t i = 0; i < ctl->word_count; i++) {
-        const struct word *w = &ctl->words[i];
-        if (w->parts[0].kind != PART_TEXT || strncmp(w->parts[0].text, flag, len) != 0) {
-            continue;
-        }
-        if (w->parts[0].text[len] == '=') {
-            *skip = len + 1;
-            return w;
-        }
-        if (w->parts[0].text[len] == '\0' && i + 1 < ctl->word_count) {
-            *skip = 0;
-            return &ctl->words[i + 1];
-        }
-    }
-    return NULL;
-}
-
 /* Takes the address of the member that `member add` adds from `--peer-urls`. Does nothing if the
  * flag's value is `${NAME.peer}`. An invalid or used address is allowed, because a test may expect
  * its refusal; then the member cannot start. */
 static void place_by_url(struct parser *p, struct member_spec *m, const struct ctl_action *ctl)
 {
-    size_t skip = 0;
     struct url url;
-    const struct word *w = flag_value(ctl, "--peer-urls", &skip);
+    const struct ctl_flag *urls = ctl_line_flag(ctl->line, "peer-urls");
+    const struct word *w = urls != NULL ? &ctl->words[urls->value_word] : NULL;
     if (w == NULL || w->count != 1 || w->parts[0].kind != PART_TEXT) {
         return;
     }
-    const char *text = w->parts[0].text + skip;
+    /* The parsed value has a digit for the result of a step, which might pass for an address. */
+    const char *text =
+        w->parts[0].text + (urls->value_word == urls->word ? strlen("--peer-urls=") : 0);
     if (url_parse(slice_str(text), &url) != 0 || url.local || !is_address(url.host) ||
         (url.secure && p->s->tls == TLS_NOWHERE)) {
         m->startable = false;

@@ -21,7 +21,7 @@ void command_program_read(struct parser *p, struct step_reading *r)
         return;
     }
     a->ctl.names_program = true;
-    if (a->kind == ACTION_CTL && scenario_tool_command(&a->ctl, p->mem) != TOOL_NONE) {
+    if (a->kind == ACTION_CTL && scenario_tool_command(&a->ctl) != TOOL_NONE) {
         action_program(p, r, r->program);
     } else if (a->kind == ACTION_START || a->restart.kind != RESTART_NONE) {
         diagnostic_add(p->m, r->program->at,

@@ -40,7 +40,7 @@ static void await_quorum(const struct parser *p, size_t member, size_t from, siz
     for (size_t place = from; place < to; place++) {
         buf_printf(out, " and joined(%s)", other(p, member, place));
     }
-    buf_add_str(out, " and stable(500ms), within: 2m}\n");
+    buf_add_str(out, " and stable(500ms), within: 2m, relay-part: wait}\n");
 }
 
 static void add_steps(const struct parser *p, size_t member, size_t number, struct buf *out)
@@ -58,29 +58,17 @@ static void add_steps(const struct parser *p, size_t member, size_t number, stru
     await_quorum(p, member, half, count, out);
     buf_add_str(out, "- {relay-part: check}\n");
     for (int i = 1; i <= RELAY_WRITES; i++) {
-        buf_printf(out, "- {ctl: put relay-%zu-%d x}\n", number, i);
+        buf_printf(out, "- {ctl: put relay-%zu-%d x, relay-part: put}\n", number, i);
     }
     buf_printf(out, "- {after: 50ms, crash: [%s%s]}\n", name, first);
     buf_printf(out, "- {after: 50ms, start: [%s%s]}\n", name, others(p, member, 0, half));
     await_quorum(p, member, 0, half, out);
     for (int i = 1; i <= RELAY_WRITES; i++) {
-        buf_printf(out, "- {ctl: get relay-%zu-%d}\n", number, i);
+        buf_printf(out, "- {ctl: get relay-%zu-%d, relay-part: get}\n", number, i);
     }
     if (count > 0) {
         buf_printf(out, "- {start: [%s]}\n", first + 2);
     }
-}
-
-enum relay_part relay_part_of(const struct tree *step)
-{
-    const struct tree *ctl = tree_get(step, "ctl");
-    if (tree_get(step, "relay-part") != NULL) {
-        return RELAY_CHECK;
-    }
-    if (ctl == NULL) {
-        return tree_get(step, "when") != NULL ? RELAY_WAIT : RELAY_NONE;
-    }
-    return slice_starts_with(slice_str(ctl->text), "put") ? RELAY_PUT : RELAY_GET;
 }
 
 void relay_part_read(struct parser *p, void *into, const struct tree *t)

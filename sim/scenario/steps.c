@@ -444,7 +444,6 @@ void timeline_read(struct parser *p, struct expansion *e, const struct tree *t)
         p->s->steps[i].at = items[i].tree->at;
         p->s->steps[i].round = items[i].round;
         p->s->steps[i].repeats = items[i].repeats;
-        p->s->steps[i].relay_part = items[i].relay_part;
     }
     struct key_rule *keys = mem_alloc(p->mem, (OWN_KEYS + link_key_count) * sizeof(keys[0]));
     memcpy(keys, own_keys, sizeof(own_keys));

@@ -2,6 +2,7 @@
  * members into flags and calls, and a file may spell them out, so all of these are rewritten. */
 #include <string.h>
 
+#include "scenario/command.h"
 #include "scenario/scenario.h"
 
 struct rewriting {
@@ -72,6 +73,9 @@ static void rewrite_command(const struct rewriting *r, struct ctl_action *ctl)
             part->text = has_peer_urls ? with_scheme(r, part->text, TLS_MEMBERS)
                                        : with_member_urls(r, part->text);
         }
+    }
+    if (ctl->line != NULL) {
+        (void)ctl_action_parse(ctl, r->mem);
     }
 }
 

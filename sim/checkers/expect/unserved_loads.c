@@ -6,6 +6,7 @@
 #include "impl.h"
 #include "journal/attempts.h"
 #include "journal/call_parts.h"
+#include "scenario/command.h"
 
 struct group_calls {
     bool is_served;
@@ -67,8 +68,8 @@ static bool may_be_unlucky(const struct journal *journal)
     }
     for (size_t i = 0; i < s->step_count; i++) {
         const struct step *step = &s->steps[i];
-        may |= step->drawn && step->action.kind == ACTION_CTL && step->action.ctl.text != NULL &&
-               strcmp(step->action.ctl.text, "auth enable") == 0;
+        may |= step->drawn && ctl_action_is(&step->action.ctl, "auth", "enable") &&
+               step->action.ctl.word_count == 2;
     }
     return may;
 }

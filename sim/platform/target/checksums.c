@@ -56,13 +56,13 @@ static struct slice checksum_in(const char *checksums, struct slice name)
     return slice_str(MISSING);
 }
 
-static bool uses_tools(const struct scenario *s, struct mem *mem)
+static bool uses_tools(const struct scenario *s)
 {
     if (s->data.given) {
         return true;
     }
     for (size_t i = 0; i < s->step_count; i++) {
-        if (scenario_tool_command(&s->steps[i].action.ctl, mem) != TOOL_NONE) {
+        if (scenario_tool_command(&s->steps[i].action.ctl) != TOOL_NONE) {
             return true;
         }
     }
@@ -76,7 +76,7 @@ void target_changed_files(const struct target *target, const struct scenario *s,
         struct slice then = slice_cut(&rest, ',');
         struct slice name = slice_cut(&then, '=');
         struct slice now = checksum_in(target->checksums, name);
-        bool tools_matter = uses_tools(s, out->mem) || s->nemesis[NEMESIS_RECOVERY].mean_ns != 0;
+        bool tools_matter = uses_tools(s) || s->nemesis[NEMESIS_RECOVERY].mean_ns != 0;
         if (slice_eq(then, now) || (tools_have_name(name) && !tools_matter)) {
             continue;
         }
@@ -117,7 +117,7 @@ void target_hide_new_tools(struct target *target, const struct scenario *s, cons
         }
     }
     target->checksums = buf_cstr(&kept);
-    if (uses_tools(s, mem) && target_tool(target, TOOL_RESTORE, mem) == NULL) {
+    if (uses_tools(s) && target_tool(target, TOOL_RESTORE, mem) == NULL) {
         target->checksums = all; /* the run is of a release that did not list the tools */
     }
 }

@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/each.h"
+#include "ctl/line.h"
 #include "database/database.h"
 #include "scenario/service_addresses.h"
 #define BIT(n)     (UINT32_C(1) << (n))
@@ -196,23 +197,22 @@ static void check_path(struct checking *c, struct position at, const char *path)
     }
 }
 
-static bool has_word(const struct ctl_action *ctl, const char *word)
+static bool may_have_paths(const struct ctl_action *ctl)
 {
-    for (size_t i = 0; i < ctl->word_count; i++) {
-        const struct word *w = &ctl->words[i];
-        if (w->count == 1 && w->parts[0].kind == PART_TEXT && strcmp(w->parts[0].text, word) == 0) {
-            return true;
-        }
-    }
-    return false;
+    const enum tool_command tool = scenario_tool_command(ctl);
+    /* The result of an earlier step may turn a refused line into any command. */
+    return (ctl->line->is_refused && ctl->use_count > 0) ||
+           ctl_line_is(ctl->line, "snapshot", NULL) || ctl_line_is(ctl->line, "defrag", NULL) ||
+           (tool != TOOL_NONE && tool != TOOL_DOWNGRADE);
 }
 
 static void check_command(struct checking *c, const struct action *a)
 {
-    enum tool_command tool = scenario_tool_command(&a->ctl, c->out->mem);
-    bool has_paths = has_word(&a->ctl, "snapshot") || has_word(&a->ctl, "defrag") ||
-                     has_word(&a->ctl, "migrate") || tool == TOOL_BACKUP || tool == TOOL_HASHKV;
-    if (has_word(&a->ctl, "--auto-promote")) {
+    if (a->ctl.line == NULL) {
+        return;
+    }
+    const bool has_paths = may_have_paths(&a->ctl);
+    if (ctl_line_is_on(a->ctl.line, "auto-promote")) {
         need(c, a->at, CAN_AUTO_PROMOTE);
     }
     for (size_t i = 0; i < a->ctl.word_count && has_paths; i++) {

@@ -3,6 +3,7 @@
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "ctl/line.h"
 #include "impl.h"
 #include "scenario/driver.h"
 
@@ -51,26 +52,15 @@ void check_predicate_for_store(struct checking *c, const struct predicate *p)
     check_predicate_for_store(c, p->b);
 }
 
-/* Returns how a word of the command begins. */
-static const char *word_at(const struct ctl_action *ctl, size_t i)
+static void check_option(struct checking *c, const struct action *a, const struct ctl_flag *flag)
 {
-    bool is_text =
-        i < ctl->word_count && ctl->words[i].count > 0 && ctl->words[i].parts[0].kind == PART_TEXT;
-    return is_text ? ctl->words[i].parts[0].text : "";
-}
-
-static void check_option(struct checking *c, struct position at, const char *word)
-{
-    static const char *const allowed[] = {"--peer-urls", "--command-timeout", "--print-value-only"};
-    bool is_allowed = word[0] != '-';
+    static const char *const allowed[] = {"peer-urls", "command-timeout", "print-value-only",
+                                          "learner"};
+    bool is_allowed = false;
     for (size_t i = 0; i < COUNT(allowed); i++) {
-        is_allowed |= slice_starts_with(slice_str(word), allowed[i]);
+        is_allowed |= slice_eq_str(flag->name, allowed[i]);
     }
-    if (strcmp(word, "--learner") == 0) {
-        need(c, at, HAS_LEARNERS);
-    } else {
-        need_etcd(c, !is_allowed, at, word);
-    }
+    need_etcd(c, !is_allowed, a->at, a->ctl.words[flag->word].parts[0].text);
 }
 
 /* The adapter ignores the fields that a driver lacks, such as the lease of a Put. */
@@ -111,14 +101,14 @@ static void check_command(struct checking *c, const struct action *a)
                    {"remove", CAN_REMOVE_MEMBERS},
                    {"promote", HAS_LEARNERS},
                    {"list", SEES_ROLES}};
-    const char *first = word_at(&a->ctl, 0);
-    bool is_known = strcmp(first, "put") == 0 || strcmp(first, "get") == 0;
-    if (strcmp(first, "move-leader") == 0) {
+    const struct ctl_line *line = a->ctl.line;
+    bool is_known = ctl_line_is(line, "put", NULL) || ctl_line_is(line, "get", NULL);
+    if (ctl_line_is(line, "move-leader", NULL)) {
         is_known = true;
         need(c, a->at, CAN_TRANSFER);
     }
-    for (size_t i = 0; i < COUNT(changes) && strcmp(first, "member") == 0; i++) {
-        if (strcmp(word_at(&a->ctl, 1), changes[i].verb) == 0) {
+    for (size_t i = 0; i < COUNT(changes); i++) {
+        if (ctl_line_is(line, "member", changes[i].verb)) {
             is_known = true;
             need(c, a->at, changes[i].ability);
         }
@@ -129,8 +119,11 @@ static void check_command(struct checking *c, const struct action *a)
                "promote and list");
         return;
     }
-    for (size_t i = 1; i < a->ctl.word_count; i++) {
-        check_option(c, a->at, word_at(&a->ctl, i));
+    if (ctl_line_is_on(line, "learner")) {
+        need(c, a->at, HAS_LEARNERS);
+    }
+    for (size_t i = 0; i < line->flag_count; i++) {
+        check_option(c, a, &line->flags[i]);
     }
     check_whos(c, &a->ctl.via);
 }

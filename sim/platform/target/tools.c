@@ -5,6 +5,8 @@
 
 #include "impl.h"
 
+#include "ctl/line.h"
+
 static const char *const names[] = {"etcdctl", "etcdutl", "quoratectl"};
 #define NAMES (sizeof(names) / sizeof(names[0]))
 
@@ -126,23 +128,36 @@ static const char *help_of(const struct target *target, enum tool_command comman
     return buf_cstr(&key);
 }
 
-/* True unless the word is an option that the tool lacks. */
-static bool accept_word(const struct target *target, enum tool_command command, const char *help,
-                        const char *word, struct buf *why)
+/* No word of `downgrade` may look like an option, even after `--`: it could name other endpoints.
+ */
+static bool accept_downgrade(const struct ctl_action *ctl, struct buf *why)
 {
-    if (word[0] != '-') {
-        return true;
+    for (size_t i = 0; i < ctl->word_count; i++) {
+        const struct word_part *first = &ctl->words[i].parts[0];
+        if (first->kind != PART_TEXT) {
+            buf_add_str(why,
+                        "a word of `downgrade` cannot begin with `${…}`, which might be an option");
+            return false;
+        }
+        if (first->text[0] == '-') {
+            buf_printf(why, "%s: `downgrade` takes no options here; `via` chooses its members",
+                       first->text);
+            return false;
+        }
     }
-    struct slice name = slice_of(word + 2, word[1] == '-' ? strcspn(word + 2, "=") : 0);
+    return true;
+}
+
+/* True unless the tool lacks the flag, which is written as `word`. */
+static bool accept_flag(const struct target *target, enum tool_command command, const char *help,
+                        const struct ctl_flag *flag, const char *word, struct buf *why)
+{
+    const struct slice name = flag->name;
     if (command == TOOL_DEFRAG && !slice_eq_str(name, "data-dir")) {
         buf_printf(why, "%s: `defrag --data-dir` takes no other options", word);
         return false;
     }
-    if (command == TOOL_DOWNGRADE) {
-        buf_printf(why, "%s: `downgrade` takes no options here; `via` chooses its members", word);
-        return false;
-    }
-    if (name.len == 0 || help_has_flag(help, name)) {
+    if (flag->is_short || help_has_flag(help, name)) {
         return true;
     }
     buf_printf(why, "the %s of %s has no --%.*s", name_for(target, command, why->mem),
@@ -175,7 +190,7 @@ static bool has_command(const struct target *target, enum tool_command command, 
 
 bool tools_accept(const struct target *target, const struct ctl_action *ctl, struct buf *why)
 {
-    enum tool_command command = scenario_tool_command(ctl, why->mem);
+    enum tool_command command = scenario_tool_command(ctl);
     if (ctl->minor > target_api_minor(target)) {
         buf_printf(why, "a flag of this command needs etcd 3.%d or later, not %s", ctl->minor,
                    target != NULL ? target->version : "quorated");
@@ -191,15 +206,13 @@ bool tools_accept(const struct target *target, const struct ctl_action *ctl, str
     bool is_built_in = command == TOOL_DOWNGRADE && target_api_minor(target) == 5;
     const char *help = is_built_in ? "" : help_of(target, command, why);
     bool accepted = help != NULL;
-    for (size_t i = 0; i < ctl->word_count && accepted; i++) {
-        const struct word *w = &ctl->words[i];
-        if (command == TOOL_DOWNGRADE && w->count > 0 && w->parts[0].kind != PART_TEXT) {
-            buf_add_str(why,
-                        "a word of `downgrade` cannot begin with `${…}`, which might be an option");
-            return false;
-        }
-        accepted = w->count == 0 || w->parts[0].kind != PART_TEXT ||
-                   accept_word(target, command, help, w->parts[0].text, why);
+    if (command == TOOL_DOWNGRADE) {
+        return accepted && accept_downgrade(ctl, why);
+    }
+    for (size_t i = 0; i < ctl->line->flag_count && accepted; i++) {
+        const struct ctl_flag *flag = &ctl->line->flags[i];
+        accepted =
+            accept_flag(target, command, help, flag, ctl->words[flag->word].parts[0].text, why);
     }
     return accepted;
 }

@@ -7,20 +7,8 @@
 #include "impl.h"
 
 /* Returns the value of `--flag=VALUE` or `--flag VALUE`; "" if the command lacks the flag. */
-static const char *value_of(const char *const *words, size_t count, const char *flag)
-{
-    const char *value = "";
-    for (size_t i = 0; i < count; i++) {
-        const char *rest =
-            slice_starts_with(slice_str(words[i]), flag) ? words[i] + strlen(flag) : "-";
-        value = *rest == '=' ? rest + 1 : *rest == '\0' && i + 1 < count ? words[i + 1] : value;
-    }
-    return value;
-}
-
 void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
-                          const char *const *words, size_t count, const struct task *node,
-                          const struct call_client *client)
+                          const struct task *node, const struct call_client *client)
 {
     if (strcmp(line->name, "snapshot") != 0 || line->argument == NULL) {
         return;
@@ -29,24 +17,21 @@ void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
                                      .time_ns = cluster_now(cluster),
                                      .file = line->argument,
                                      .client = client,
-                                     .of_etcd = line->etcd_format};
+                                     .of_etcd = ctl_line_is_on(line, "etcd-format")};
     if (strcmp(line->subcommand, "restore") == 0) {
-        command.dir = value_of(words, count, "--data-dir");
-        command.name = value_of(words, count, "--name");
+        command.dir = ctl_line_value(line, "data-dir");
+        command.name = ctl_line_value(line, "name");
         command.name = *command.name != '\0' ? command.name : "default";
         if (*command.dir == '\0') {
             command.dir = journal_text(cluster->journal, "%s.etcd", command.name);
         }
-        command.wal_dir = value_of(words, count, "--wal-dir");
-        for (size_t i = 0; i < count; i++) {
-            command.skips_hash |= strcmp(words[i], "--skip-hash-check") == 0 ||
-                                  strcmp(words[i], "--skip-hash-check=true") == 0;
-        }
-        command.token = value_of(words, count, "--initial-cluster-token");
+        command.wal_dir = ctl_line_value(line, "wal-dir");
+        command.skips_hash = ctl_line_is_on(line, "skip-hash-check");
+        command.token = ctl_line_value(line, "initial-cluster-token");
         command.token = *command.token != '\0' ? command.token : "etcd-cluster";
-        command.initial_cluster = value_of(words, count, "--initial-cluster");
-        command.peer_urls = value_of(words, count, "--initial-advertise-peer-urls");
-        command.bump = strtoll(value_of(words, count, "--bump-revision"), NULL, 0);
+        command.initial_cluster = ctl_line_value(line, "initial-cluster");
+        command.peer_urls = ctl_line_value(line, "initial-advertise-peer-urls");
+        command.bump = strtoll(ctl_line_value(line, "bump-revision"), NULL, 0);
     }
     *PUSH(cluster, cluster->backups) = command;
 }

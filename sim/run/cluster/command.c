@@ -25,11 +25,11 @@ bool cluster_start_command(const struct cluster *cluster, struct task *node, uin
 {
     const char *args[WORDS_MAX + 2] = {"quoratectl"};
     size_t arg_count = 1;
-    struct ctl_line line;
+    struct ctl_line line = {0};
     struct buf text = {.mem = cluster->mem};
     bool is_ctl = start.program == NULL || ctl_is_program(start.program);
     if (!is_ctl || (ctl_line_read(start.args, start.arg_count, &line, &text) == 0 &&
-                    *line.name != '\0' && !line.has_endpoints)) {
+                    *line.name != '\0' && ctl_line_flag(&line, "endpoints") == NULL)) {
         cluster_add_endpoints(cluster, via, &text);
         args[arg_count++] = buf_cstr(&text);
     }
@@ -48,6 +48,7 @@ bool cluster_start_command(const struct cluster *cluster, struct task *node, uin
     start.args = args;
     start.arg_count = arg_count;
     bool started = task_start(node, &start);
+    ctl_line_fini(&line, cluster->mem);
     buf_fini(&text);
     return started;
 }

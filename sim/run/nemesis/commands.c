@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "journal/command.h"
+#include "scenario/command.h"
 
 #define WORDS_MAX 10
 #define DISABLE   "--user=" OPERATOR " auth disable"
@@ -35,6 +36,7 @@ size_t command_line(struct nemesis *nemesis, enum nemesis_kind kind, const char 
         part->text = journal_copy(nemesis->journal, slice_cut(&rest, ' '));
         ctl->words[ctl->word_count++] = (struct word){part, 1};
     }
+    (void)ctl_action_parse(ctl, nemesis->mem);
     nemesis_after(nemesis, index, after, delay_ns);
     return index;
 }

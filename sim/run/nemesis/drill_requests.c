@@ -2,6 +2,7 @@
 #include "drills.h"
 
 #include "base/duration.h"
+#include "scenario/command.h"
 #include "target/snapshot_writes.h"
 
 #define FLOOD_PUTS  600
@@ -31,9 +32,10 @@ size_t drill_send_get(struct nemesis *nemesis, size_t member)
     const char *key = "drill";
     for (size_t i = 0; i < nemesis->scenario->step_count; i++) {
         const struct action *a = &nemesis->scenario->steps[i].action;
-        bool is_put = a->kind == ACTION_CTL && a->ctl.text != NULL &&
-                      slice_starts_with(slice_str(a->ctl.text), "put drill-");
-        key = is_put && nemesis_has_succeeded(nemesis, i) ? a->ctl.words[1].parts[0].text : key;
+        const char *written = ctl_action_argument(&a->ctl);
+        bool is_put =
+            ctl_action_is(&a->ctl, "put", NULL) && slice_starts_with(slice_str(written), "drill-");
+        key = is_put && nemesis_has_succeeded(nemesis, i) ? written : key;
     }
     return send(nemesis, journal_text(nemesis->journal, "get %s", key), member);
 }

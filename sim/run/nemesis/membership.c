@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "scenario/command.h"
 
 #define VOTERS_MAX 7
 #define SINGLE_PPM 400000 /* share of the commands that are sent to one member only */
@@ -34,6 +35,7 @@ void change_command(struct nemesis *nemesis, struct ctl_action *ctl, const char 
             .kind = i + 1 == count ? last : PART_TEXT, .text = words[i], .member = member};
         ctl->words[i] = (struct word){part, 1};
     }
+    (void)ctl_action_parse(ctl, nemesis->mem);
 }
 
 void change_endpoint(struct nemesis *nemesis, struct ctl_action *ctl)

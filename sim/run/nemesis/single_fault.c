@@ -304,7 +304,7 @@ static bool has_downgrade(const struct nemesis *nemesis)
     const struct scenario *s = nemesis->scenario;
     for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
         if (step->action.kind == ACTION_CTL &&
-            scenario_tool_command(&step->action.ctl, nemesis->mem) == TOOL_DOWNGRADE) {
+            scenario_tool_command(&step->action.ctl) == TOOL_DOWNGRADE) {
             return true;
         }
     }

@@ -6,6 +6,7 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "run.h"
+#include "scenario/command.h"
 
 #define KEPT_MAX 200 /* steps in that file, which is parsed again for each new one */
 
@@ -73,8 +74,7 @@ static void begin_file(const struct scenario *s, struct buf *file)
 static bool is_kept(const struct step *step)
 {
     const struct ctl_action *ctl = &step->action.ctl;
-    return step->label != NULL || ctl->host != NULL ||
-           (ctl->text != NULL && strstr(ctl->text, "member add") != NULL);
+    return step->label != NULL || ctl->host != NULL || ctl_action_is(ctl, "member", "add");
 }
 
 static bool awaits_line(const struct predicate *p)

@@ -258,7 +258,7 @@ static bool is_plain_between(const struct machine *a, const struct machine *b)
 static bool would_block_test(const struct timeline *t, const struct step_state *st, uint64_t via)
 {
     if (!t->s->steps[st->index].is_asked || st->node->machine != t->command_host ||
-        strcmp(st->line.name, "snapshot") != 0 || strcmp(st->line.subcommand, "save") != 0) {
+        !ctl_line_is(&st->line, "snapshot", "save")) {
         return false;
     }
     for (; via != 0; via &= via - 1) {
@@ -302,14 +302,16 @@ void ctl_do(struct timeline *t, size_t index)
     }
     count = ctl->as_root ? add_login(t, 0, words, count) : count;
     struct buf refusal = {.mem = t->mem};
+    ctl_line_fini(&st->line, t->mem); /* of the previous firing */
     bool runs = ctl_line_read(words, count, &st->line, &refusal) == 0 && *st->line.name != '\0';
     buf_fini(&refusal);
-    enum tool_command tool = tool_of_step(t, index, words, count);
+    enum tool_command tool = tool_of_step(t, index);
     runs = runs || tool != TOOL_NONE;
     op.kind = runs ? st->line.name : ctl->script != NULL ? "calls" : "help";
-    op.usual = op.usual && ctl->script == NULL && !st->line.has_endpoints;
+    op.usual = op.usual && ctl->script == NULL && ctl_line_flag(&st->line, "endpoints") == NULL;
     st->record->op = journal_add_op(t->journal, op);
     row->op = st->record->op;
+    row->step = index;
     size_t row_index = (size_t)(row - t->journal->rows.items);
     const char *name = step_name(t, index);
     name = journal_text(t->journal, "ctl-%s", strncmp(name, "step-", 5) == 0 ? name + 5 : name);
@@ -329,7 +331,7 @@ void ctl_do(struct timeline *t, size_t index)
     st->node =
         task_new(host_of(t, ctl, tool != TOOL_NONE || strcmp(op.kind, "snapshot") == 0), name);
     if (runs) {
-        cluster_note_command(&t->cluster, &st->line, words, count, st->node, client);
+        cluster_note_command(&t->cluster, &st->line, st->node, client);
     }
     uint64_t via = ctl->via.count > 0 ? whos_resolve(t, &ctl->via) : ctl_default_members(t);
     t->journal->rows.items[row_index].via = ctl->via.count > 0 ? via : 0;

@@ -322,9 +322,8 @@ void loads_begin(struct timeline *t);
 void loads_end(struct timeline *t);
 
 /* offline_tools.c: the tools of an unmodified server */
-/* Returns which command of a tool the step is, with these words, and completes its `line`. */
-enum tool_command tool_of_step(struct timeline *t, size_t index, const char *const *words,
-                               size_t count);
+/* Returns which command of a tool the step is. Its `line` must have been read. */
+enum tool_command tool_of_step(const struct timeline *t, size_t index);
 /* Returns why the tool must not start; NULL: it may. */
 const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command tool,
                           const struct task_start *start);

@@ -23,28 +23,20 @@ static const char *path_of(struct timeline *t, size_t index, enum tool_command t
 }
 
 /* Without a directory, `defrag` connects to members, which only quoratectl may do. */
-static bool names_one_directory(const char *const *words, size_t count)
+static bool names_one_directory(const struct ctl_line *line)
 {
-    return (count == 2 && strlen(words[1]) > strlen("--data-dir=")) ||
-           (count == 3 && strcmp(words[1], "--data-dir") == 0 && *words[2] != '\0');
+    return line->flag_count == 1 && line->argument == NULL &&
+           *ctl_line_value(line, "data-dir") != '\0';
 }
 
-enum tool_command tool_of_step(struct timeline *t, size_t index, const char *const *words,
-                               size_t count)
+enum tool_command tool_of_step(const struct timeline *t, size_t index)
 {
-    struct ctl_line *line = &t->steps[index].line;
     enum tool_command tool = journal_can(t->journal, RUNS_PROGRAM)
-                                 ? scenario_tool_command(&t->s->steps[index].action.ctl, t->mem)
+                                 ? scenario_tool_command(&t->s->steps[index].action.ctl)
                                  : TOOL_NONE;
     if (tool == TOOL_DEFRAG &&
-        (!t->journal->system->has_offline_defrag || !names_one_directory(words, count))) {
+        (!t->journal->system->has_offline_defrag || !names_one_directory(&t->steps[index].line))) {
         return TOOL_NONE;
-    }
-    if (tool != TOOL_NONE && (tool != TOOL_RESTORE || line->argument == NULL)) {
-        /* quoratectl cannot read this line. */
-        *line = (struct ctl_line){.name = words[0],
-                                  .subcommand = count > 1 ? words[1] : "",
-                                  .argument = count > 2 ? words[2] : NULL};
     }
     return tool;
 }
@@ -63,23 +55,13 @@ const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command to
     return is_missing ? "etcdutl or etcdctl is not in the server's directory" : NULL;
 }
 
-static bool has_flag(const struct task_start *start, const char *flag)
-{
-    size_t len = strcspn(flag, "=");
-    for (size_t i = 0; i < start->arg_count; i++) {
-        if (strncmp(start->args[i], flag, len) == 0 && strchr("=", start->args[i][len]) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint64_t via,
                  struct task_start start)
 {
     /* The defaults are written out, because a platform may have to translate their addresses. */
-    static const char *const defaults[] = {"--initial-advertise-peer-urls=http://localhost:2380",
-                                           "--initial-cluster=default=http://localhost:2380"};
+    static const char *const defaults[][2] = {
+        {"initial-advertise-peer-urls", "http://localhost:2380"},
+        {"initial-cluster", "default=http://localhost:2380"}};
     const char **args = mem_zalloc(t->mem, start.arg_count + ADDED_WORDS, sizeof(args[0]));
     size_t count = 0;
     if (is_built_in(t, index, tool)) {
@@ -104,8 +86,8 @@ bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint6
         args[count++] = is_previous ? journal_text(t->journal, "3.%d", minor - 1) : start.args[i];
     }
     for (size_t i = 0; i < 2 && tool == TOOL_RESTORE; i++) {
-        if (!has_flag(&start, defaults[i])) {
-            args[count++] = defaults[i];
+        if (ctl_line_flag(&t->steps[index].line, defaults[i][0]) == NULL) {
+            args[count++] = journal_text(t->journal, "--%s=%s", defaults[i][0], defaults[i][1]);
         }
     }
     start.args = args;

@@ -1,6 +1,8 @@
 /* The warm-up of unmodified members, which has no fixed length. */
 #include "impl.h"
 
+#include "scenario/command.h"
+
 #define LOOK_NS (50 * MS_NS)
 /* After a start, etcd's members need this long until all their streams are open. */
 #define STREAMS_NS (300 * MS_NS)
@@ -13,8 +15,7 @@ static bool changes_members(const struct timeline *t)
                    t->s->member_count > t->s->listed_count ||
                    t->s->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0;
     for (size_t i = 0; i < t->s->step_count; i++) {
-        const char *command = t->s->steps[i].action.ctl.text;
-        changes = changes || (command != NULL && strstr(command, "member") != NULL);
+        changes = changes || ctl_action_is(&t->s->steps[i].action.ctl, "member", NULL);
     }
     return changes && !t->s->boots_quickly && t->s->listed_count > 1 &&
            t->journal->system->needs_old_links;

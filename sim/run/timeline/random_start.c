@@ -1,6 +1,8 @@
 /* Whether a start or a move that the nemesis has drawn is still possible when its step fires. */
 #include "impl.h"
 
+#include "scenario/command.h"
+
 /* True if the cluster can do without the data on this machine: that of an earlier member if no
  * other member may still count on it, that of a present one within the disk budget. */
 static bool can_lose_data(struct timeline *t, const struct member *m)
@@ -28,11 +30,12 @@ static bool is_copy_of_earlier_epoch(const struct journal *journal, const struct
 /* True if a command has restored a backup into this directory. */
 static bool is_restored(const struct timeline *t, const char *dir)
 {
-    const char *flag = journal_text(t->journal, "--data-dir=%s ", dir);
     for (size_t i = 0; i < t->s->step_count; i++) {
+        const struct ctl_action *ctl = &t->s->steps[i].action.ctl;
         size_t op = t->journal->steps[i].op;
         if (op != SIZE_MAX && t->journal->ops.items[op].outcome == LOAD_OK &&
-            strstr(t->s->steps[i].action.ctl.text, flag) != NULL) {
+            ctl_action_is(ctl, "snapshot", "restore") &&
+            strcmp(ctl_action_value(ctl, "data-dir"), dir) == 0) {
             return true;
         }
     }

@@ -113,10 +113,10 @@ static uint64_t voters_up(const struct play *play)
 }
 
 /* Returns the voters that a command is sent to. etcdctl takes a snapshot only from a single one. */
-static uint64_t endpoints_for(const struct play *play, const char *const *words)
+static uint64_t endpoints_for(const struct play *play, const struct ctl_line *line)
 {
     uint64_t set = voters_up(play);
-    return strcmp(words[0], "snapshot") == 0 ? set & -set : set;
+    return ctl_line_is(line, "snapshot", NULL) ? set & -set : set;
 }
 
 /* Starts a command as the etcdctl of the server would send it. A backup of etcd is restored by
@@ -133,11 +133,11 @@ static bool launch(struct play *play, struct task *node, const char *const *word
     for (size_t i = 0; i < count; i++) {
         args[i + 1] = journal_copy(journal, slice_str(words[i]));
     }
-    if (target == NULL || ctl_line_read(how.args, count, &line, &error) != 0 ||
-        strcmp(line.subcommand, "restore") != 0) {
-        return cluster_start_command(&play->cluster, node, endpoints_for(play, words), how);
+    if (ctl_line_read(how.args, count, &line, &error) != 0 || target == NULL ||
+        !ctl_line_is(&line, "snapshot", "restore")) {
+        return cluster_start_command(&play->cluster, node, endpoints_for(play, &line), how);
     }
-    cluster_note_command(&play->cluster, &line, how.args, count, node, NULL);
+    cluster_note_command(&play->cluster, &line, node, NULL);
     args[0] = target_tool(target, TOOL_RESTORE, play->mem);
     return task_start(node,
                       &(struct task_start){.tool = args[0], .args = args, .arg_count = count + 1});

@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "impl.h"
+#include "scenario/command.h"
 
 #define TAIL_NS (3 * SEC_NS) /* length of a packed run after its last step */
 /* DELAY_NS and SYNC_NS are the shortest times that a scenario may set for messages and syncs. The
@@ -157,13 +158,13 @@ static bool names_member(const struct ctl_action *ctl, const struct member_spec 
     for (size_t i = 0; i < ctl->word_count; i++) {
         for (size_t k = 0; k < ctl->words[i].count; k++) {
             const struct word_part *part = &ctl->words[i].parts[k];
-            if (part->kind == PART_TEXT ? strcmp(part->text, m->name) == 0
-                                        : part->kind != PART_REVISION && part->member == member) {
+            if (part->kind != PART_TEXT && part->kind != PART_REVISION && part->member == member) {
                 return true;
             }
         }
     }
-    return false;
+    return ctl_action_adds_member(ctl, m->name) ||
+           strcmp(ctl_action_value(ctl, "name"), m->name) == 0;
 }
 
 /* Gives the members of a step their new indexes. Returns false if the step makes no sense without
@@ -197,11 +198,23 @@ static bool renumber_step(struct draft *d, struct step *step, const size_t *now)
     return !had_victims || a->who.count > 0;
 }
 
+static bool names_address(const struct ctl_action *ctl)
+{
+    static const char *const flags[] = {"endpoints", "peer-urls", "initial-advertise-peer-urls",
+                                        "initial-cluster"};
+    for (size_t i = 0; i < COUNT(flags); i++) {
+        if (strstr(ctl_action_value(ctl, flags[i]), SUBNET) != NULL) {
+            return true;
+        }
+    }
+    return ctl_action_is(ctl, "make-mirror", NULL) &&
+           strstr(ctl_action_argument(ctl), SUBNET) != NULL;
+}
+
 static bool commands_name_addresses(const struct scenario *s)
 {
     for (size_t i = 0; i < s->step_count; i++) {
-        const struct action *a = &s->steps[i].action;
-        if (a->kind == ACTION_CTL && a->ctl.text != NULL && strstr(a->ctl.text, SUBNET) != NULL) {
+        if (names_address(&s->steps[i].action.ctl)) {
             return true;
         }
     }
@@ -210,7 +223,7 @@ static bool commands_name_addresses(const struct scenario *s)
 
 /* Puts each member at its new index, and removes those that are GONE. A member whose address was
  * the usual one of its old index gets that of the new one, so that the file need not name it. No
- * member moves if a command has an address in its text. */
+ * member moves if a command names an address. */
 static void renumber_all(struct draft *d, const size_t *now)
 {
     struct scenario *s = &d->s;

@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "base/macros.h"
 #include "impl.h"
+#include "scenario/command.h"
 
 #define EXPECTED_STEPS 2.5 /* how many steps a failure needs, before any trial */
 #define NEED_PRIOR_MAX 0.6
@@ -215,25 +216,16 @@ static bool hits_leader(const struct action *a)
     return list->count == 1 && list->items[0].kind == WHO_LEADER;
 }
 
-static bool is_command(const struct action *a, const char *start)
-{
-    return a->kind == ACTION_CTL && a->ctl.text != NULL &&
-           slice_starts_with(slice_str(a->ctl.text), start);
-}
-
 static bool is_alike(const struct action *a, const struct action *b)
 {
-    const size_t verb = strlen("member add"); /* tells the commands of the nemesis apart */
-    if (a->kind != b->kind || hits_leader(a) != hits_leader(b)) {
-        return false;
-    }
-    return !is_command(a, "") || !is_command(b, "") || strncmp(a->ctl.text, b->ctl.text, verb) == 0;
+    return a->kind == b->kind && hits_leader(a) == hits_leader(b) &&
+           ctl_actions_are_alike(&a->ctl, &b->ctl);
 }
 
 static bool is_weak(const struct best *best, const struct draft *d, size_t step)
 {
     const struct action *a = &d->s.steps[step].action;
-    return best->is_futile[step] || is_command(a, "member list") ||
+    return best->is_futile[step] || ctl_action_is(&a->ctl, "member", "list") ||
            (a->kind == ACTION_LINK && a->link.reset_now && a->link.fault.loss_ppm == 0);
 }
 
@@ -359,7 +351,7 @@ static void draw_recurrence(const struct search *search, struct draft *d, struct
         if (d->fired_ns[i] == REMOVED) {
             continue;
         }
-        if (is_command(&step->action, "move-leader")) {
+        if (ctl_action_is(&step->action.ctl, "move-leader", NULL)) {
             step->source = transfer->source;
             step->action = transfer->action;
         }

@@ -5,6 +5,7 @@
 
 #include "base/duration.h"
 #include "impl.h"
+#include "scenario/command.h"
 
 #define UNTIL_MAX_NS (60 * SEC_NS)
 #define PROBE_NS     (500 * MS_NS)
@@ -114,13 +115,11 @@ static void change_victim(struct draft *d, size_t step, struct rng *rng)
 
 void vary_patience(struct draft *d, struct ctl_action *ctl)
 {
-    struct buf text = {.mem = d->mem};
     for (size_t i = 0; i < ctl->call_count; i++) {
         ctl->calls[i].timeout_ns = ctl->calls[i].streams ? 0 : 200 * MS_NS;
     }
-    if (ctl->call_count == 0 && strstr(ctl->text, "--command-timeout") == NULL) {
-        buf_printf(&text, "--command-timeout=200ms %s", ctl->text);
-        ctl->text = buf_cstr(&text);
+    if (ctl->call_count == 0 && *ctl_action_value(ctl, "command-timeout") == '\0') {
+        ctl_action_prepend(ctl, "--command-timeout=200ms", d->mem);
     }
 }
 

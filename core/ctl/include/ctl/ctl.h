@@ -14,6 +14,7 @@
 #ifndef CTL_CTL_H
 #define CTL_CTL_H
 
+#include "ctl/line.h"
 #include "env/env.h"
 
 /* Starts quoratectl in the node's first turn. The program frees everything and ends with
@@ -28,24 +29,5 @@ const struct env_program *ctl_program_of(int minor);
 bool ctl_is_program(const struct env_program *program);
 
 #define CTL_EXIT_ARGUMENTS 128
-
-/* What a command line says. The texts point into its words or are constants. */
-struct ctl_line {
-    /* The command with its full names, such as "member" and "add", or "put" and "". Both are "" if
-     * the line only prints help. */
-    const char *name;
-    const char *subcommand;
-    const char *argument; /* the first argument; NULL: there is none */
-    bool has_endpoints;   /* --endpoints is given */
-    bool etcd_format;     /* --etcd-format is on */
-    int64_t timeout_ns;   /* the shortest time limit of a request or a login */
-    int minor;            /* its flags need etcdctl 3.MINOR or later */
-    bool endless;         /* the command runs until it is interrupted */
-};
-
-/* Reads the words after the program's name as ctl_start does, but runs nothing. Returns ERR_USAGE
- * and appends the reason to `error` for an unknown command or flag, or a malformed value. */
-int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line,
-                  struct buf *error) MUST_CHECK;
 
 #endif

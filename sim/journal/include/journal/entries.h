@@ -106,7 +106,7 @@ struct row {
     enum row_kind kind;
     enum row_event event;
     uint64_t members; /* that the event is about */
-    size_t step;      /* its index, see `event` */
+    size_t step;      /* its index, see `event`; also of the step that runs `op` */
     int64_t time_ns;
     const char *who;
     const char *text;

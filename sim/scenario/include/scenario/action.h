@@ -158,7 +158,8 @@ struct result_use {
 struct ctl_action {
     struct word *words;
     size_t word_count;
-    const char *text;    /* the command as it stands in the file, for output */
+    const struct ctl_line *line; /* the words, parsed (scenario/command.h); NULL: there are none */
+    const char *text;            /* the command as it stands in the file, for output */
     struct who_list via; /* members to which quoratectl connects; empty: all running members */
     /* name of the machine on which quoratectl runs, which may be that of a member; NULL: the
      * default machine */
@@ -188,7 +189,7 @@ enum tool_command {
     TOOL_DOWNGRADE
 };
 
-enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem *mem);
+enum tool_command scenario_tool_command(const struct ctl_action *ctl);
 
 /* The name by which a scenario means the server of --on. */
 #define PROGRAM_FIRST "first"

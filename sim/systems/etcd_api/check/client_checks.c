@@ -4,6 +4,7 @@
 #include "impl.h"
 #include "journal/responder.h"
 #include "pb/rpc.pb-c.h"
+#include "scenario/command.h"
 
 #define NOSPACE ETCDSERVERPB__ALARM_TYPE__NOSPACE
 #define CORRUPT ETCDSERVERPB__ALARM_TYPE__CORRUPT
@@ -156,21 +157,18 @@ static void check_health(const struct facts *facts, const struct client_check *c
     }
 }
 
-/* Returns the request of a step that has these words, and sets the file that follows them;
+/* Returns the request of a step with this subcommand of `snapshot`, and sets its file;
  * NULL: the step is another one, or has not ended. */
 static const struct op *snapshot_command(const struct journal *journal, size_t index,
-                                         const char *words, struct slice *file)
+                                         const char *subcommand, struct slice *file)
 {
     const struct action *action = &journal->s->steps[index].action;
     const struct step_record *record = &journal->steps[index];
-    const char *at = action->kind == ACTION_CTL && record->client != NULL
-                         ? strstr(action->ctl.text, words)
-                         : NULL;
-    if (at == NULL || journal->ops.items[record->op].return_ns == NEVER_NS) {
+    if (!ctl_action_is(&action->ctl, "snapshot", subcommand) || record->client == NULL ||
+        journal->ops.items[record->op].return_ns == NEVER_NS) {
         return NULL;
     }
-    struct slice rest = slice_str(at + strlen(words));
-    *file = slice_cut(&rest, ' ');
+    *file = slice_str(ctl_action_argument(&action->ctl));
     return &journal->ops.items[record->op];
 }
 
@@ -178,7 +176,7 @@ static bool was_saved(const struct journal *journal, struct slice file, int64_t 
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         struct slice saved;
-        const struct op *op = snapshot_command(journal, i, "snapshot save ", &saved);
+        const struct op *op = snapshot_command(journal, i, "save", &saved);
         if (op != NULL && op->outcome == LOAD_OK && op->return_ns <= time_ns &&
             slice_eq(saved, file)) {
             return true;
@@ -194,8 +192,8 @@ static void check_drawn_restores(struct journal *journal)
     size_t failures = failures_so_far(journal);
     for (size_t i = 0; i < journal->s->step_count && failures_so_far(journal) == failures; i++) {
         struct slice file;
-        const struct op *op = snapshot_command(journal, i, "snapshot restore ", &file);
-        op = op != NULL ? op : snapshot_command(journal, i, "snapshot status ", &file);
+        const struct op *op = snapshot_command(journal, i, "restore", &file);
+        op = op != NULL ? op : snapshot_command(journal, i, "status", &file);
         if (op == NULL || !journal->s->steps[i].drawn || !was_saved(journal, file, op->call_ns)) {
             continue;
         }

@@ -285,8 +285,7 @@ void member_check_amnesia(struct member *m);
 /* To be called with each command of a step. Its texts must live as long as the run. */
 struct ctl_line;
 void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
-                          const char *const *words, size_t count, const struct task *node,
-                          const struct call_client *client);
+                          const struct task *node, const struct call_client *client);
 /* To be called when such a command has succeeded. Notes whether the files are durable that it has
  * saved or restored. */
 void cluster_note_files(const struct cluster *cluster, const struct ctl_line *line,

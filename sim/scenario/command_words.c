@@ -1,6 +1,7 @@
 #include "parser.h"
 
 #include "base/array.h"
+#include "base/assert.h"
 
 /* The word of a command that is being read. */
 struct maker {
@@ -169,4 +170,49 @@ bool word_plain(struct parser *p, const struct tree *t, struct word *word)
     *word = take_word(&k);
     buf_fini(&k.text);
     return p->m->count == before;
+}
+
+static bool begins_with_result(const struct ctl_action *ctl, const char *text)
+{
+    for (size_t i = 0; i < ctl->use_count; i++) {
+        if (slice_starts_with(slice_str(text), ctl->uses[i].text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_literal(const struct ctl_action *ctl, const char *text, struct buf *out)
+{
+    const char *quote = *text == '\0' || strpbrk(text, " \t\n'") != NULL ? "\"" : "";
+    buf_add_str(out, quote);
+    for (const char *at = text; *at != '\0'; at++) {
+        if (strchr("\"\\$", *at) != NULL && !begins_with_result(ctl, at)) {
+            buf_add_u8(out, '\\');
+        }
+        buf_add_u8(out, (uint8_t)*at);
+    }
+    buf_add_str(out, quote);
+}
+
+const char *words_as_line(const struct scenario *s, const struct ctl_action *ctl, struct mem *mem)
+{
+    struct buf out = {.mem = mem};
+    for (size_t i = 0; i < ctl->word_count; i++) {
+        buf_add_str(&out, i > 0 ? " " : "");
+        for (size_t k = 0; k < ctl->words[i].count; k++) {
+            const struct word_part *part = &ctl->words[i].parts[k];
+            switch (part->kind) {
+            case PART_TEXT: write_literal(ctl, part->text, &out); break;
+            case PART_ID: buf_printf(&out, "${%s.id}", s->members[part->member].name); break;
+            case PART_PEER: buf_printf(&out, "${%s.peer}", s->members[part->member].name); break;
+            case PART_CLIENT:
+                buf_printf(&out, "${%s.client}", s->members[part->member].name);
+                break;
+            case PART_FOLLOWER:
+            case PART_REVISION: UNREACHABLE(); /* only `transfer` and `compact` have these */
+            }
+        }
+    }
+    return buf_cstr(&out);
 }

@@ -242,6 +242,8 @@ bool site_at(struct parser *p, const char *name, struct position at, size_t *sit
 bool words_split(struct parser *p, const struct tree *t, struct word **words, size_t *count);
 /* Reads the whole scalar as one word of a command, for commands that are given as a list. */
 bool word_plain(struct parser *p, const struct tree *t, struct word *word);
+/* Returns a line from which words_split reads the words of this `ctl` step. */
+const char *words_as_line(const struct scenario *s, const struct ctl_action *ctl, struct mem *mem);
 
 /* results.c: placeholders such as ${grant.lease} */
 /* Adds the placeholder with this text between its braces to the step that is being read. Returns

@@ -2,8 +2,9 @@
  * members into flags and calls, and a file may spell them out, so all of these are rewritten. */
 #include <string.h>
 
+#include "ctl/line.h"
+#include "parser.h"
 #include "scenario/command.h"
-#include "scenario/scenario.h"
 
 struct rewriting {
     const struct scenario *before;
@@ -28,11 +29,21 @@ static const char *with_scheme(const struct rewriting *r, const char *text, enum
                    : scenario_replace(r->mem, text, "http://", "https://");
 }
 
+/* Leaves URLs alone whose port only begins with that of `from`. */
 static const char *replace_url(const struct rewriting *r, const char *text, const char *from,
                                const char *to)
 {
-    const bool occurs = text != NULL && from != to && strstr(text, from) != NULL;
-    return occurs ? scenario_replace(r->mem, text, from, to) : text;
+    struct buf out = {.mem = r->mem};
+    if (text == NULL || from == to || strstr(text, from) == NULL) {
+        return text;
+    }
+    for (const char *at = strstr(text, from); at != NULL; at = strstr(text, from)) {
+        buf_add(&out, text, (size_t)(at - text));
+        text = at + strlen(from);
+        buf_add_str(&out, *text >= '0' && *text <= '9' ? from : to);
+    }
+    buf_add_str(&out, text);
+    return buf_cstr(&out);
 }
 
 static const char *with_member_urls(const struct rewriting *r, const char *text)
@@ -56,25 +67,40 @@ static void rewrite_flags(const struct rewriting *r, struct flag_list *flags)
     }
 }
 
-/* In the commands `member` and `snapshot restore`, each URL is a peer URL, also one at which no
- * member listens yet. */
+/* True if each URL in this word is a peer URL, also one at which no member listens yet. Without
+ * --initial-advertise-peer-urls, --initial-cluster has to match that flag's default. */
+static bool is_of_peer_urls(const struct ctl_line *line, size_t word)
+{
+    static const char advertised[] = "initial-advertise-peer-urls";
+    for (size_t i = 0; i < line->flag_count; i++) {
+        const struct slice name = line->flags[i].name;
+        if (line->flags[i].value_word == word) {
+            return slice_eq_str(name, "peer-urls") || slice_eq_str(name, advertised) ||
+                   (slice_eq_str(name, "initial-cluster") &&
+                    ctl_line_flag(line, advertised) != NULL);
+        }
+    }
+    return false;
+}
+
 static void rewrite_command(const struct rewriting *r, struct ctl_action *ctl)
 {
-    const bool has_peer_urls = ctl->text != NULL && strstr(ctl->text, "peer-urls") != NULL &&
-                               strstr(ctl->text, "--endpoints") == NULL;
-    ctl->text =
-        has_peer_urls ? with_scheme(r, ctl->text, TLS_MEMBERS) : with_member_urls(r, ctl->text);
+    bool has_changed = false;
     ctl->script = with_member_urls(r, ctl->script);
     ctl->input = with_member_urls(r, ctl->input);
     ctl->words = copy_of(ctl->words, ctl->word_count, sizeof(ctl->words[0]), r->mem);
-    for (struct word *word = ctl->words; word < ctl->words + ctl->word_count; word++) {
+    for (size_t i = 0; i < ctl->word_count; i++) {
+        struct word *word = &ctl->words[i];
         word->parts = copy_of(word->parts, word->count, sizeof(word->parts[0]), r->mem);
         for (struct word_part *part = word->parts; part < word->parts + word->count; part++) {
-            part->text = has_peer_urls ? with_scheme(r, part->text, TLS_MEMBERS)
-                                       : with_member_urls(r, part->text);
+            const char *before = part->text;
+            part->text = is_of_peer_urls(ctl->line, i) ? with_scheme(r, before, TLS_MEMBERS)
+                                                       : with_member_urls(r, before);
+            has_changed |= strcmp(before, part->text) != 0;
         }
     }
-    if (ctl->line != NULL) {
+    if (has_changed) {
+        ctl->text = words_as_line(r->after, ctl, r->mem);
         (void)ctl_action_parse(ctl, r->mem);
     }
 }

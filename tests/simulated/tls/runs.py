@@ -75,6 +75,12 @@ class Members(Case):
         self.assertRegex(said, r"n1 +certificate is not trusted by n2")
         self.assertRegex(said, r"settle +restarts n2")
 
+    def test_a_value_keeps_its_scheme_whatever_its_key_is_called(self):
+        self.result(self.plain(r"""timeline:
+  - {ctl: "put cfg/peer-urls http://example.test", expect: ok}
+  - {ctl: "--command-timeout 3s put -- --peer-urls http://other.test", expect: ok}
+  - {ctl: "get '' --prefix", expect: {contains: ["http://example.test", "http://other.test"]}}""", members=1))
+
     def test_the_nemesis_moves_a_member_whose_certificate_has_the_new_address(self):
         file = self.plain("nemesis: {membership: {mean-every: 200ms, kinds: move}}\nuntil: 4s\n"
                           "flags: {heartbeat-interval: 30, election-timeout: 150}")

@@ -103,12 +103,56 @@ static void test_prepended_flag_changes_only_the_copy(void **state)
     parsed_free(&p);
 }
 
+static void assert_same_words(const struct ctl_action *a, const struct ctl_action *b)
+{
+    assert_int_equal(a->word_count, b->word_count);
+    for (size_t i = 0; i < a->word_count; i++) {
+        assert_int_equal(a->words[i].count, b->words[i].count);
+        for (size_t k = 0; k < a->words[i].count; k++) {
+            assert_string_equal(a->words[i].parts[k].text, b->words[i].parts[k].text);
+        }
+    }
+    assert_string_equal(ctl_action_value(a, "peer-urls"), ctl_action_value(b, "peer-urls"));
+}
+
+/* A recording has the text, so it must say the same as the words. */
+static void test_tls_changes_only_urls_of_the_cluster(void **state)
+{
+    static const char *const rows[][2] = {
+        {"put cfg/peer-urls http://example.test", NULL},
+        {"put -- --peer-urls http://example.test", NULL},
+        {"put k 'member add --peer-urls=http://example.test'", NULL},
+        {"put k http://10.0.0.1:23800", NULL},
+        {"snapshot restore f --initial-cluster default=http://localhost:2380", NULL},
+        {"--endpoints http://a:1 member update ${n1.id} --peer-urls http://a:1,${n1.peer}",
+         "--endpoints http://a:1 member update ${n1.id} --peer-urls https://a:1,${n1.peer}"},
+        {"snapshot restore http://f --initial-cluster=a=http://a:1 "
+         "--initial-advertise-peer-urls=http://a:1",
+         "snapshot restore http://f --initial-cluster=a=https://a:1 "
+         "--initial-advertise-peer-urls=https://a:1"},
+        {"put '' 'http://10.0.0.1:2380 \"${n2.id}'${add.output} --endpoints=${n1.client}",
+         "put \"\" \"https://10.0.0.1:2380 \\\"\\${n2.id}${add.output}\" --endpoints=${n1.client}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct parsed p = parse_command(rows[i][0]);
+        struct parsed wanted = parse_command(rows[i][1] != NULL ? rows[i][1] : rows[i][0]);
+        struct scenario s = *p.s;
+        scenario_set_tls(&s, TLS_MEMBERS, mem_pool_mem(p.pool));
+        assert_string_equal(s.steps[1].action.ctl.text, wanted.s->steps[1].action.ctl.text);
+        assert_same_words(&s.steps[1].action.ctl, &wanted.s->steps[1].action.ctl);
+        parsed_free(&wanted);
+        parsed_free(&p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_commands_are_parsed_as_etcdctl_does),
         cmocka_unit_test(test_only_the_command_and_its_flags_have_effects),
         cmocka_unit_test(test_prepended_flag_changes_only_the_copy),
+        cmocka_unit_test(test_tls_changes_only_urls_of_the_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

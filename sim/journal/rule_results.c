@@ -298,6 +298,8 @@ struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct
     failure->members = breach.members;
     failure->instance = breach.instance;
     failure->key = breach.key;
+    failure->command = breach.command;
+    failure->command_error = breach.command_error;
     failure->objection = breach.objection;
     failure->violation = breach.violation;
     failure->missed = breach.missed;

@@ -69,6 +69,11 @@ static const char *why_of_step(struct journal *journal, const struct step_record
     return failure_why_unserved(journal, st->client->name, &journal->ops.items[st->op], at_ns);
 }
 
+static const char *error_of_command(const struct journal *journal, const struct step_record *st)
+{
+    return st->client != NULL && st->exit_code != 0 ? journal->ops.items[st->op].result : NULL;
+}
+
 static void fail_step(struct journal *journal, size_t index, enum rule_name rule)
 {
     const struct step *step = &journal->s->steps[index];
@@ -101,6 +106,8 @@ static void fail_step(struct journal *journal, size_t index, enum rule_name rule
                                 .expected = on_one_line(journal, buf_cstr(&expected)),
                                 .got = on_one_line(journal, st->got),
                                 .why = why_of_step(journal, st, at),
+                                .command = &step->action.ctl,
+                                .command_error = error_of_command(journal, st),
                                 .name = action_failure_name(&step->action),
                                 .origin = origin_of_step(journal, st)});
 }

@@ -274,6 +274,8 @@ struct failure {
     uint64_t members;
     const char *instance;
     const char *key;
+    const struct ctl_action *command;
+    const char *command_error;
     const struct objection *objection;
     const struct invariants_violation *violation;
     revision_t missed;

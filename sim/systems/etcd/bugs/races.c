@@ -1,6 +1,8 @@
 /* The known bugs of etcd that concern races and crashes in rare operations. */
 #include "evidence.h"
 
+#include "scenario/command.h"
+
 static struct bug_match waits_for_dead_receiver(const struct bug *bug, struct journal *journal,
                                                 const struct symptom *s)
 {
@@ -282,12 +284,13 @@ static struct bug_match downgrade_times_out(const struct bug *bug, struct journa
                                             const struct symptom *s)
 {
     const struct failure *f = s->failure;
-    if (!slice_starts_with(slice_str(f->checker), "step/ctl")) {
-        return NO_MATCH; /* the finding of a history has no text yet */
+    if (f->row != rule_at(RULE_STEP) || f->command_error == NULL ||
+        !ctl_action_is(f->command, "downgrade", NULL)) {
+        return NO_MATCH;
     }
-    const bool is_downgrade =
-        strstr(f->text, "downgrade enable") != NULL || strstr(f->text, "downgrade cancel") != NULL;
-    if (!is_downgrade || strstr(f->text, "context deadline exceeded") == NULL ||
+    const char *action = ctl_action_argument(f->command);
+    const bool writes_entry = strcmp(action, "enable") == 0 || strcmp(action, "cancel") == 0;
+    if (!writes_entry || strstr(f->command_error, "context deadline exceeded") == NULL ||
         journal->faults.count > 0) {
         return NO_MATCH;
     }

@@ -1,6 +1,7 @@
 /* The known bugs that fail a start or a promotion. */
 #include "journals.h"
 #include "responses/known.h"
+#include "scenario/command.h"
 
 static void refuses_to_start(const char *words)
 {
@@ -31,16 +32,32 @@ KNOWN(member_restarts_during_a_downgrade, "restart-during-downgrade", "3.5.30")
             : "invalid downgrade; server version is not allowed to join when downgrade is enabled");
 }
 
+static void times_out(const char *verb, const char *argument)
+{
+    static struct ctl_action command;
+    command = (struct ctl_action){.text = ""};
+    ctl_action_prepend(&command, argument, journal->mem);
+    ctl_action_prepend(&command, verb, journal->mem);
+    at(S(5));
+    fails_with(RULE_STEP, (struct breach){.text = command.text,
+                                          .expected = "ok",
+                                          .got = "Error: context deadline exceeded",
+                                          .command = &command,
+                                          .command_error = "context deadline exceeded",
+                                          .name = "ctl"});
+}
+
 KNOWN(downgrade_gets_no_response, "downgrade-unanswered", "3.5.30")
 {
     if (wrong) {
         suffers(1, HOLDS_THREAD, S(10));
     }
-    at(S(5));
-    fails_with(RULE_STEP, (struct breach){.text = "step \"downgrade cancel\" has failed",
-                                          .expected = "ok",
-                                          .got = "Error: context deadline exceeded",
-                                          .name = "ctl"});
+    times_out("downgrade", "cancel");
+}
+
+KNOWN(only_a_downgrade_command_is_unanswered, "downgrade-unanswered", "3.5.30")
+{
+    times_out(wrong ? "get" : "downgrade", wrong ? "downgrade cancel" : "cancel");
 }
 
 /* Each recogniser of failures also gets the findings of a history, which have no text yet. */
@@ -119,6 +136,7 @@ int main(void)
         cmocka_unit_test(test_unix_socket_is_left_by_a_crash),
         cmocka_unit_test(test_member_restarts_during_a_downgrade),
         cmocka_unit_test(test_downgrade_gets_no_response),
+        cmocka_unit_test(test_only_a_downgrade_command_is_unanswered),
         cmocka_unit_test(test_a_wrong_response_is_no_known_bug_and_crashes_no_recogniser),
         cmocka_unit_test(test_follower_forwards_a_promotion_without_the_token),
         cmocka_unit_test(test_late_call_ends_when_the_leader_is_unblocked),

@@ -150,8 +150,10 @@ void real_check(struct run *run)
         const char *text =
             journal_text(run->journal,
                          "the machine was too busy: %s waited %lldms for a CPU at %ss\n"
-                         "that may explain the following; use fewer --jobs or an idle machine",
-                         s->who, (long long)(s->waited_ns / MS_NS), buf_cstr(&at));
+                         "that may explain the following; use fewer --jobs or an idle machine\n"
+                         "in doubt: %s, %s",
+                         s->who, (long long)(s->waited_ns / MS_NS), buf_cstr(&at),
+                         verdict_name(f->verdict), f->checker);
         rule_broken_instead(run->journal, f, RULE_MACHINE_PROMPT, text);
     }
     if (!journal_can(run->journal, HAS_VIRTUAL_TIME) && run->platform->starved.count == 0) {

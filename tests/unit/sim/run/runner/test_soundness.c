@@ -121,6 +121,8 @@ static void test_an_overloaded_machine_is_reported_whatever_the_verdict(void **s
             output_print(f.run->journal, &lengths[k], &text);
             assert_non_null(strstr(buf_cstr(&text), "starved of CPU for 200ms"));
             assert_non_null(strstr(buf_cstr(&text), "dropped 12 packets"));
+            assert_int_equal(strstr(buf_cstr(&text), "in doubt: unmet, expect/voters") != NULL,
+                             i == 1);
         }
         teardown(&f);
     }

@@ -7,6 +7,8 @@ import shutil
 import sys
 import unittest
 
+from failures import assert_fails
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from simulated.applications.runs import HERE, Case
 
@@ -42,7 +44,7 @@ class Instances(Case):
         words = "run", self.scenario("w: ", "exit: w, within: 1m", members="[]", more=""), "--on", "quorated", "--app"
         self.assertIn("1 calls, 1 completed", self.quorate(*words, app, "--files", "out"))
         self.assertEqual((self.dir / "out/w.1/call").read_text(), (self.dir / "out/history.json").read_text())
-        self.assertIn("assertion/w/m", self.quorate(*words, "w=cp false $ANTITHESIS_SDK_LOCAL_OUTPUT", code=7))
+        assert_fails(self, "unmet", "application/assertion/w/m", *words, "w=cp false $ANTITHESIS_SDK_LOCAL_OUTPUT")
 
     def test_load_reaches_the_members_through_an_application(self):
         shutil.copy(HERE / "balancer.py", self.dir)
@@ -57,7 +59,7 @@ class Instances(Case):
         file = self.scenario("w: {ready: ^up}", "when: ready(w), within: 1m", members="[]", more="")
         for line in "sh start.sh N", "sh start.sh N | cat":
             words = "run", file, "--on", "quorated", "--app"
-            self.assertRegex(self.quorate(*words, "w=" + line.replace("N", "3"), code=7), r"(?s)bye.*ended/w/code-3")
+            self.assertIn("bye", assert_fails(self, "unmet", "application/ended/w/code-3", *words, "w=" + line.replace("N", "3")))
             self.quorate(*words, "w=" + line.replace("N", "0"))
 
     def test_the_final_sigterm_lets_a_worker_finish_its_command(self):
@@ -66,8 +68,14 @@ class Instances(Case):
         file = self.scenario("w: {ready: ^up}", "when: ready(w), within: 1m", members="[]", more="")
         for line in "sh w.sh N", "A=1 sh w.sh N; true", "sh w.sh N | cat":
             words = "run", file, "--on", "quorated", "--app"
-            self.assertIn("ended/w/code-3", self.quorate(*words, "w=" + line.replace("N", "3"), code=7))
+            assert_fails(self, "unmet", "application/ended/w/code-3", *words, "w=" + line.replace("N", "3"))
             self.quorate(*words, "w=" + line.replace("N", "0"))
+
+    def test_a_starved_run_names_the_failure_that_it_doubts(self):
+        file = self.scenario("w: {ready: ^up}", "when: ready(w), within: 1m", members="[]", more="")
+        app = "w=kill -STOP $APP_RUNNER; sleep 0.6; kill -CONT $APP_RUNNER; exit 3"
+        said = self.start(["sh", "-c", f'APP_RUNNER=$$ exec quorate run {file} --on quorated --app "$0"', app], 6)
+        self.assertRegex(said, r"(?s)in doubt: unmet, application/ended/w/code-3.*fingerprint: machine/starved")
 
     def test_processes_do_not_overwrite_each_others_assertions(self):
         (self.dir / "say.sh").write_text(

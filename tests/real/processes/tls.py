@@ -3,6 +3,8 @@ import pathlib
 import sys
 import unittest
 
+from failures import assert_fails
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from simulated.tls.runs import CLIENT_USER, QUORATE, RELOADER, WATCHER, Case
 
@@ -44,8 +46,7 @@ class Clients(Case):
         careless.chmod(0o755)
         file = self.scenario(f"ctl: put a 0 {PATIENT}", "expire-certificate: clients", "after: 100ms, ctl: put a 1",
                              "after: 1s", members=1)
-        # After any wait for a processor this failure is reported as undecided, with the same text.
-        said = self.quorate("run", file, "--on", f"quorated={careless}", code=1, or_code=6)
+        said = assert_fails(self, "unsafe", "oracle/cannot", "run", file, "--on", f"quorated={careless}")
         self.assertIn("acknowledged although the cluster had no quorum or no leader", said)
         self.quorate("run", file, "--on", "quorated")
 

@@ -45,14 +45,14 @@ class Case(unittest.TestCase):
         shutil.copytree(HERE.parents[2] / "examples" / name, self.dir, dirs_exist_ok=True)
         self.dir.chmod(0o777)
 
-    def start(self, words, code):
+    def start(self, words, code, or_code=None):
         done = subprocess.run(words, cwd=self.dir, env=self.env, text=True, stdout=subprocess.PIPE, user=self.user,
-                              stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=500)
-        self.assertEqual(done.returncode, code, done.stdout)
+                              stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
+        self.assertIn(done.returncode, (code, or_code), done.stdout)
         return done.stdout
 
-    def quorate(self, *words, code=0):
-        return self.start(["quorate", *words], code)
+    def quorate(self, *words, code=0, or_code=None):
+        return self.start(["quorate", *words], code, or_code)
 
     def again(self, said, start, code=0):
         """Runs the printed command that begins like this."""

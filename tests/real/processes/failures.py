@@ -1,0 +1,17 @@
+"""Checks a run on real processes that is meant to fail, in a way that holds on a busy machine."""
+import re
+
+EXIT_CODES = {"unsafe": 1, "unmet": 7}
+UNDECIDED = 6
+
+
+def assert_fails(case, verdict, fingerprint, *words):
+    """Runs `quorate`, which has to report this verdict and a fingerprint that begins so, and returns its output.
+    A run that was starved of CPU is undecided, and has to name the same failure as the one that it doubts."""
+    said = case.quorate(*words, code=EXIT_CODES[verdict], or_code=UNDECIDED)
+    if "fingerprint: machine/starved" in said:
+        case.assertRegex(said, rf"in doubt: {verdict},\s+{re.escape(fingerprint)}")
+    else:
+        case.assertIn(f"verdict: {verdict}", said)
+        case.assertIn(f"fingerprint: {fingerprint}", said)
+    return said

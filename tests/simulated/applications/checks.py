@@ -338,7 +338,7 @@ class Systems(Case):
         db = re.search(r"replay --db (\S+)", said)[1]
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", db, "--files", "out", *apps, code=1))
         self.quorate("history", "check", "out/history.json", code=1)
-        said = self.quorate("shrink", "--db", db, "--time", "2s", "--jobs", "1", "-o", "small.yaml", *apps)
+        said = self.quorate("shrink", "--db", db, "--cpu-time", "2s", "--jobs", "1", "-o", "small.yaml", *apps)
         self.assertIn("application/history/no-order", self.again(said, "run", code=1))
 
     def test_an_instance_uses_tls_in_the_simulator(self):

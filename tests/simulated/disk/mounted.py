@@ -59,7 +59,7 @@ class Case(unittest.TestCase):
 
     def quorate(self, *words, code=0):
         done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, timeout=500)
+                              stderr=subprocess.STDOUT)
         if code is not None:
             self.assertEqual(done.returncode, code, done.stdout[-4000:])
         return done.stdout

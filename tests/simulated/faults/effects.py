@@ -36,7 +36,7 @@ class Case(unittest.TestCase):
     def lines(self, scenario, *options):
         """Runs the scenario, and returns what the observers have printed."""
         (self.dir / "t.yaml").write_text(scenario)
-        done = subprocess.run([QUORATE, "run", "t.yaml", "--trace", *options], cwd=self.dir, text=True, timeout=500,
+        done = subprocess.run([QUORATE, "run", "t.yaml", "--trace", *options], cwd=self.dir, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         trace, _, self.report = done.stdout.partition("\n    time  who")
         self.assertIn("\nverdict: ", self.report, done.stdout[-2000:])

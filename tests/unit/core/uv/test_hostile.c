@@ -18,8 +18,8 @@
 #include "uv_world/uv_world.h"
 
 #define LIMIT_NS   (20 * SEC_NS)
-#define HELLO_NS   (50 * MS_NS)
-#define RECORD_NS  (80 * MS_NS)
+#define SHORT_NS   (50 * MS_NS) /* for the one timeout that a test awaits */
+#define LONG_NS    (10 * MIN_NS)
 #define STREAMS    4
 #define SILENT_MAX 32 /* HELLOS_FEW of core/uv/listen.c: limit of silent connections */
 
@@ -176,14 +176,14 @@ static void await(struct fixture *f, const char *text)
 
 static struct fixture fixture;
 
-static int setup(void **state)
+static int start_server(void **state, int64_t hello_ns, int64_t record_ns)
 {
     static const struct env_program program = {"server", start};
     static const char *const args[] = {"server"};
     struct fixture *f = &fixture;
     memset(f, 0, sizeof(*f));
     const struct uv_world_options world = {
-        .hello_ns = HELLO_NS, .record_ns = RECORD_NS, .open_max = 8 * SILENT_MAX};
+        .hello_ns = hello_ns, .record_ns = record_ns, .open_max = 8 * SILENT_MAX};
     f->world = uv_world_new(&world);
     const struct uv_node_options node = {
         .program = &program, .args = args, .arg_count = 1, .output = take_output, .output_data = f};
@@ -197,6 +197,21 @@ static int setup(void **state)
     f->port = (uint16_t)port;
     *state = f;
     return 0;
+}
+
+static int setup(void **state)
+{
+    return start_server(state, LONG_NS, LONG_NS);
+}
+
+static int setup_short_hello(void **state)
+{
+    return start_server(state, SHORT_NS, LONG_NS);
+}
+
+static int setup_short_record(void **state)
+{
+    return start_server(state, LONG_NS, SHORT_NS);
 }
 
 static int teardown(void **state)
@@ -344,11 +359,13 @@ int main(void)
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         CASE(test_foreign_preamble_is_dropped),
-        CASE(test_silent_connection_is_dropped_in_time),
+        cmocka_unit_test_setup_teardown(test_silent_connection_is_dropped_in_time,
+                                        setup_short_hello, teardown),
         CASE(test_oldest_silent_connection_is_closed_at_the_limit),
         CASE(test_wrong_checksum_ends_the_link_and_is_logged),
         CASE(test_length_past_the_limit_ends_the_link),
-        CASE(test_slowly_arriving_record_ends_the_link),
+        cmocka_unit_test_setup_teardown(test_slowly_arriving_record_ends_the_link,
+                                        setup_short_record, teardown),
         CASE(test_first_bytes_of_a_stream_are_delivered),
         CASE(test_connection_that_ends_within_a_record_is_closed),
     };

@@ -132,7 +132,7 @@ static void test_gets_and_swaps_have_to_be_linearizable(void **state)
     assert_int_equal(quorate("run t.yaml --db r.db --on sim:store=driver --env BUG=always"), 1);
     assert_int_equal(quorate("replay --db r.db"), 1);
     assert_says("the same run as recorded");
-    assert_int_equal(quorate("shrink --db r.db --time 3s --jobs 1 -o small.yaml"), 0);
+    assert_int_equal(quorate("shrink --db r.db --cpu-time 3s --jobs 1 -o small.yaml"), 0);
     assert_int_equal(quorate("run small.yaml --on sim:store=driver --env BUG=always"), 1);
 }
 

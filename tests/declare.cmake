@@ -51,9 +51,15 @@ function(quorate_virtual_tests)
     foreach(name ${names})
         full_name(test ${name})
         get_directory_property(command COMMAND_OF_${test})
-        string(REGEX REPLACE "^real(.*)" "virtual\\1" test ${test})
-        declare_test(${test} virtual COMMAND ${CMAKE_SOURCE_DIR}/tests/real/virtual/run ${QUORATE} ${command})
+        quorate_virtual_test(${name} ${command})
     endforeach()
+endfunction()
+
+# quorate_virtual_test(NAME word...): declares the test virtual.NAME, which runs this command in the simulator.
+function(quorate_virtual_test name)
+    full_name(test ${name})
+    string(REGEX REPLACE "^real(.*)" "virtual\\1" test ${test})
+    declare_test(${test} virtual COMMAND ${CMAKE_SOURCE_DIR}/tests/real/virtual/run ${QUORATE} ${ARGN})
 endfunction()
 
 # Sets the variable `out` to the name of a test of this folder.

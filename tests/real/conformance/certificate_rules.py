@@ -64,7 +64,7 @@ def check_clients(machine, ca):
     ca.issue("client", LOCAL, days=-1, extensions=USAGES[1][0])
     assert not admits(member, "client")
 
-    ctl = f"etcdctl --endpoints={member.url} --cacert=ca.crt --cert=client.crt --key=client.key"
+    ctl = f"etcdctl --endpoints={member.url} --cacert=ca.crt --cert=client.crt --key=client.key --command-timeout=60s"
     ca.issue("client", LOCAL)
     assert machine.shell(f"{ctl} user add root:p && {ctl} auth enable")[2] == 0
     for subject, want in SUBJECTS:

@@ -8,10 +8,17 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
 import stock
+
+IS_SIMULATED = "TEST_IN_VIRTUAL_TIME" in os.environ  # set by tests/real/virtual/run
+# Seconds by which a busy machine may delay an awaited event. In the simulator, limits hold as they are written.
+SLACK = 0 if IS_SIMULATED else 60
+# For a cluster whose test is not about elections: a pause of up to 3 s causes none, and breaks no link.
+STABLE_LEADER = ["--election-timeout=5000"]
 
 
 class Ports:
@@ -93,7 +100,7 @@ class Cluster:
             self.running[name] = subprocess.Popen([*wrapper, self.server, *args], cwd=self.directory, env=self.env,
                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def start_three(self):
+    def start_three(self, flags=()):
         """Starts the members m0, m1 and m2 of a new cluster, and waits until they serve. Returns their client
         ports."""
         ports = free_ports(6)
@@ -102,7 +109,7 @@ class Cluster:
         for i in range(3):
             self.start(f"m{i}", ["--name", f"m{i}", "--data-dir", f"m{i}.etcd", "--initial-cluster", everyone,
                                  "--listen-client-urls", urls[i], "--advertise-client-urls", urls[i],
-                                 "--listen-peer-urls", urls[3 + i], "--initial-advertise-peer-urls", urls[3 + i]])
+                                 "--listen-peer-urls", urls[3 + i], "--initial-advertise-peer-urls", urls[3 + i], *flags])
         for port in ports[:3]:
             self.healthy(port)
         return ports[:3]
@@ -151,6 +158,7 @@ class Cluster:
     def until(self, command, good, limit, what):
         """Repeats the command until good(output, exit status) is true. Returns how many seconds that took."""
         begin = time.monotonic()
+        limit += SLACK
         while True:
             out, _, status, _ = self.shell(command)
             if good(out, status):
@@ -171,6 +179,20 @@ class Cluster:
                 f"etcdctl --endpoints=127.0.0.1:{port} endpoint health --command-timeout=1s")[2] == 0)
         return self.until(f"etcdctl --endpoints=127.0.0.1:{port} endpoint status --command-timeout=1s", good, limit,
                           f"127.0.0.1:{port} serves")
+
+    def await_steady_links(self):
+        """Waits until no link between members has changed for more than 5 s, which membership changes require. A busy
+        machine can break a link, and that time then begins again."""
+        def changes():
+            return sum("became active" in line or "became inactive" in line for line in self.logs(sys.maxsize).splitlines())
+
+        deadline = time.monotonic() + 30 + SLACK
+        before = None
+        while (count := changes()) != before:
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"the links between the members keep changing\n{self.logs()}")
+            before = count
+            time.sleep(6)
 
     def log_size(self, name):
         path = os.path.join(self.directory, name + ".log")

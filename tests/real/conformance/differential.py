@@ -21,6 +21,7 @@ import random_requests
 
 FLAGS = ["--max-txn-ops", str(random_requests.MAX_TXN_OPS), "--max-request-bytes", str(random_requests.MAX_REQUEST_BYTES),
          "--bcrypt-cost", "4"]
+PATIENCE = 10 + cluster.SLACK  # seconds
 SHOWN = 10  # number of differences after which the run ends
 WATCH_ROUND = 300  # number of requests after which the watches are closed and new ones created
 LAST = b"~last"  # key that is written last: its event shows that all earlier events have arrived
@@ -141,7 +142,7 @@ class WatchStream:
         self.side = side
         self.have = b""
         body = "".join(map(json.dumps, requests)).encode()
-        self.socket = socket.create_connection(("127.0.0.1", side.port), timeout=10)
+        self.socket = socket.create_connection(("127.0.0.1", side.port), timeout=PATIENCE)
         head = ["POST /v3/watch HTTP/1.0", "Host: a", f"Content-Length: {len(body)}", *side.login(user), "", ""]
         self.socket.sendall("\r\n".join(head).encode() + body)
 
@@ -190,8 +191,8 @@ class Watches:
             seen["progress"].append(answer["header"]["revision"])
 
     def wait(self, good):
-        """Reads until good(what etcd has sent, what quorated has sent). Returns false after 10 seconds."""
-        limit = time.monotonic() + 10
+        """Reads until good(what etcd has sent, what quorated has sent). Returns false after PATIENCE."""
+        limit = time.monotonic() + PATIENCE
         want, got = (seen for *_, seen in self.streams)
         while not good(want, got):
             if time.monotonic() > limit:
@@ -256,7 +257,7 @@ class Run:
     def wait_for_one_candidate(self):
         """Waits until each cluster has deleted the key of a candidate whose call has timed out."""
         keys = {"key": random_requests.encode(b"l"), "range_end": random_requests.encode(b"n"), "count_only": True}
-        limit = time.monotonic() + 10
+        limit = time.monotonic() + PATIENCE
         for side in self.sides:
             count = None
             while count != "1" and time.monotonic() < limit:

@@ -132,8 +132,8 @@ def section_c(s):
                             "--cert-file", "domain.crt", "--key-file", "domain.key"])
     # The host has the addresses 127.0.0.9, at which no server listens, and ::1.
     s.machine.until(f"{s.client} --endpoints=both.{DOMAIN}:{CLIENTS[1]} put a b", lambda _, status: status == 0, 20, "a put over IPv6")
-    tls = "ctl --discovery-srv tls.test --cacert=ca.crt --command-timeout=2s"
-    s.check(f"{tls} --insecure-discovery=false get a", 0, "a\nb")
+    tls = "ctl --discovery-srv tls.test --cacert=ca.crt"
+    s.check(f"{tls} --insecure-discovery=false get a --dial-timeout=30s --command-timeout=30s", 0, "a\nb")
     s.check(f"{tls} get a", 1, "", "Error: context deadline exceeded .*not valid for this host.*")
     # A member ends cleanly while it waits for a name server that never answers.
     s.machine.kill("dnsmasq", cluster.SIGNALS["TERM"])

@@ -19,7 +19,7 @@ COMPACTED = 1, ["Error: etcdserver: mvcc: required revision has been compacted"]
 def hash_at(machine, port, revision):
     """Returns the answer of HashKV: the hash, the compacted and the newest revision, or an error."""
     out, err, status, _ = machine.shell(
-        f"etcdctl --endpoints=127.0.0.1:{port} endpoint hashkv --rev={revision} -w json --command-timeout=2s")
+        f"etcdctl --endpoints=127.0.0.1:{port} endpoint hashkv --rev={revision} -w json --command-timeout=60s")
     if status != 0 or not json.loads(out[0] if out else "[]"):
         return status, [line.split(" (", 1)[-1] for line in err[-1:]]
     answer = json.loads(out[0])[0]["HashKV"]

@@ -173,7 +173,7 @@ class Side:
     def ask(self, method, path, body, fields=(), host="a"):
         body = body.encode()
         head = [f"{method} {path} HTTP/1.1", f"Host: {host}", f"Content-Length: {len(body)}", *fields]
-        with socket.create_connection(("127.0.0.1", self.port), timeout=10) as connection:
+        with socket.create_connection(("127.0.0.1", self.port), timeout=10 + cluster.SLACK) as connection:
             connection.sendall("\r\n".join([*head, "", ""]).encode() + body)
             head, body, trailers = read_answer(connection.makefile("rb"))
         return head, self.masked(body), trailers
@@ -188,7 +188,7 @@ def watch(side):
     """Returns the lines of a watch for two keys: that it was created, and two events."""
     body = b'{"create_request":{"key":"dw=="}} {"create_request":{"key":"eA==","prev_kv":true}}'
     text = ""
-    with socket.create_connection(("127.0.0.1", side.port), timeout=10) as connection:
+    with socket.create_connection(("127.0.0.1", side.port), timeout=10 + cluster.SLACK) as connection:
         file = connection.makefile("rb")
         connection.sendall(f"POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
         while file.readline() != b"\r\n":

@@ -62,7 +62,7 @@ class Player(run_session.Player):
 
     def await_leader(self, errors):
         """Waits until one member leads and the members report these errors. Returns the term."""
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + 30 + cluster.SLACK
         while (state := self.state())[1:] != (1, errors):
             if time.monotonic() > deadline:
                 raise TimeoutError(f"expected one leader and the errors {errors}, got {state}")

@@ -63,7 +63,7 @@ def watches(one, two):
     refused = []
     done = threading.Event()
     one.add_watch_callback("w/0", lambda answer: (refused.append(answer), done.set()), start_revision=first)
-    assert done.wait(10)
+    assert done.wait(10 + cluster.SLACK)
     assert isinstance(refused[0], etcd3.exceptions.RevisionCompactedError), refused
     assert refused[0].compacted_revision == first + 10
 
@@ -76,7 +76,7 @@ def leases(one, two):
     lease.revoke()
     assert two.get("held") == (None, None)
     events, cancel = two.watch("short")
-    one.put("short", "1", lease=one.lease(1))
+    one.put("short", "1", lease=one.lease(5))
     assert isinstance(next(events), etcd3.events.PutEvent)
     assert isinstance(next(events), etcd3.events.DeleteEvent)
     cancel()
@@ -163,7 +163,7 @@ def users(one):
 def through_proxies():
     """The proxies fail to pass on a single renewal of a lease, so there are no tests of leases here."""
     with cluster.Cluster(sys.argv[1], version=None) as machine, cluster.Cluster("etcd") as proxies:
-        members = ",".join(f"127.0.0.1:{port}" for port in machine.start_three())
+        members = ",".join(f"127.0.0.1:{port}" for port in machine.start_three(cluster.STABLE_LEADER))
         clients = []
         for port in cluster.free_ports(2):
             proxies.start(f"proxy{port}", ["grpc-proxy", "start", "--endpoints", members, "--listen-addr", f"127.0.0.1:{port}"])
@@ -176,7 +176,7 @@ def through_proxies():
 
 def main():
     with cluster.Cluster(sys.argv[1], version=None) as machine:
-        one, two = (etcd3.client(port=port, timeout=20) for port in machine.start_three()[:2])
+        one, two = (etcd3.client(port=port, timeout=20) for port in machine.start_three(cluster.STABLE_LEADER)[:2])
         try:
             for part in (keys, transactions, watches, leases, locks):
                 part(one, two)
@@ -196,3 +196,6 @@ if __name__ == "__main__":
         through_proxies()
     else:
         main()
+    # The client's threads still run, and Python can crash if one of them wakes up while the interpreter shuts down.
+    sys.stdout.flush()
+    os._exit(0)

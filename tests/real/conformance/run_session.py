@@ -60,8 +60,13 @@ class Player:
 
     # Servers -------------------------------------------------------------------------------------
 
+    def election_flags(self, step):
+        """Returns the flags that the members which this step starts get beyond those of the transcript."""
+        is_free = sessions.key(step, self.name) in sessions.ANY_ELECTION_TIMEOUT
+        return cluster.STABLE_LEADER if is_free and self.ctl is None and not cluster.IS_SIMULATED else []
+
     def start(self, step):
-        args = shlex.split(self.names.to_here(step.text.split(" > ")[0]))[1:]
+        args = shlex.split(self.names.to_here(step.text.split(" > ")[0]))[1:] + self.election_flags(step)
         flags = dict(zip(args, args[1:]))
         member = flags["--name"]
         number = self.starts.get((step.section, member), 0)
@@ -124,6 +129,7 @@ class Player:
         port = self.client[member]
         running = [self.client[m] for m in self.machine.running if m in self.client and m not in self.paused]
         everyone = ",".join(f"127.0.0.1:{p}" for p in running)
+        self.machine.healthy(port)  # an election may be going on
         out, _, _, _ = self.machine.shell(f"etcdctl --endpoints=127.0.0.1:{port} endpoint status")
         own = out[0].split(", ")
         if own[4] != "true":
@@ -163,7 +169,7 @@ class Player:
     def note(self, step):
         if step.text.startswith("three members infra0..2 started"):
             self.start_three()
-            time.sleep(6)
+            self.machine.await_steady_links()
             return
         ended = re.match(r"(\w+) process ended, wait status=(\d+)", step.text)
         by_itself = re.match(r"(\w+) process exited by itself, status=(\d+)", step.text)
@@ -172,7 +178,7 @@ class Player:
         if ended and self.ended != int(ended.group(2)):
             self.fail(step, [f"  the member ended with status {self.ended}"])
         elif by_itself:
-            status = self.machine.wait_exit(by_itself.group(1), 20)
+            status = self.machine.wait_exit(by_itself.group(1), 20 + cluster.SLACK)
             self.reasons = [] if status == 0 else self.machine.messages(by_itself.group(1), self.log_from)
             expected = int(by_itself.group(2))
             if self.ctl is None:
@@ -217,7 +223,7 @@ class Player:
 
     def await_condition(self, what, step):
         if what == "three members":
-            self.start_three()
+            self.start_three(self.election_flags(step))
             return
         if what.startswith("leader "):
             self.lead(what.split()[1])
@@ -229,15 +235,14 @@ class Player:
             time.sleep(0.5)
             return
         if what == "connected":
-            time.sleep(6)
+            self.machine.await_steady_links()
             return
         port = self.client["infra1"]
         if what == "no leader":
             self.machine.until(f"etcdctl --endpoints=127.0.0.1:{port} endpoint status",
                                lambda out, _: out and out[0].endswith("etcdserver: no leader"), 60, what)
         elif what == "a second begins":
-            while time.time() % 1 > 0.05:
-                time.sleep(0.005)
+            time.sleep(1 - time.time() % 1)
 
     # Commands ------------------------------------------------------------------------------------
 
@@ -279,7 +284,7 @@ class Player:
         if reason is not None:
             self.skipped.append(f"{self.name}.txt:{step.line}: {step.text[:70]}: {reason}")
             return
-        text = self.names.to_here(step.text)
+        text = self.names.to_here(sessions.with_slack(step))
         began = time.monotonic()
         if text.startswith("curl "):
             out, err, status, seconds = self.curl(text)

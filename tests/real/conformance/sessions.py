@@ -3,6 +3,7 @@ waited, and which commands are not run."""
 
 import re
 
+import cluster
 import stock
 
 # Commands that are not run: reason -> [(transcript, section, beginning of the command)].
@@ -55,6 +56,20 @@ SKIPPED_BY_3_5 = {
 # Sections that list the members at a member without a quorum, which etcdctl 3.5 cannot do: (transcript, section).
 LISTS_WITHOUT_QUORUM = {("03", "A2"), ("03", "A3"), ("03b", "B"), ("03b", "C"), ("04", "C"), ("05", "E2"), ("05", "G"),
                         ("07b", "A"), ("07b", "D")}
+
+# Membership changes that are refused only within 5 s after the members have connected. They change nothing, and run only
+# in the simulator: (transcript, section, beginning of the command, how many equal commands precede it).
+TOO_EARLY = [
+    ("03", "A7", "etcdctl --endpoints=127.0.0.1:23810 member add", 0),
+    ("03", "A7", "etcdctl --endpoints=127.0.0.1:23810 member remove f9cdff8ff92c3cf9", 0),
+    ("03", "A7", "etcdctl --endpoints=127.0.0.1:23810 member remove f9cdff8ff92c3cf9", 1),
+    ("03c", "F3", "etcdctl --endpoints=127.0.0.1:23810 member remove 2e431e2f709c8473", 0),
+    ("04", "A", "etcdctl --endpoints=127.0.0.1:23830 member add infra3", 0),
+]
+
+# Sections that start members whose responses do not depend on the election timeout: (transcript, section). On real
+# clocks quorated gets a long one there.
+ANY_ELECTION_TIMEOUT = {("03", "A6"), ("04", "A"), ("04", "B3"), *(("05", s) for s in ("A", "B", "D", "E", "E2", "E3"))}
 
 # The wording of quorated's log is its own, so log lines (`| `) and the notes before them are not compared.
 LOG_NOTES = r"\w+\.log lines matching "
@@ -233,6 +248,10 @@ def key(step, transcript):
     return transcript.split("-")[0], step.section
 
 
+def is_step(step, transcript, name, section, beginning, nth):
+    return key(step, transcript) == (name, section) and step.text.startswith(beginning) and step.nth == nth
+
+
 def expand(step):
     """Returns the command with its abbreviations replaced."""
     text = re.sub(r" +# .*$", "", step.text) if step.kind == "start" else step.text
@@ -241,6 +260,8 @@ def expand(step):
 
 
 def skip_reason(step, transcript, by_client=False):
+    if not cluster.IS_SIMULATED and any(is_step(step, transcript, *entry) for entry in TOO_EARLY):
+        return "only the simulator guarantees that it comes early enough"
     if by_client:
         return next((why for why, texts in SKIPPED_BY_CLIENT.items() if any(t in step.text for t in texts)), None)
     for end, reason in SKIPPED_BY_3_5.items():
@@ -256,8 +277,8 @@ def skip_reason(step, transcript, by_client=False):
 
 
 def before(step, transcript):
-    for (name, section, text, nth), what in BEFORE.items():
-        if key(step, transcript) == (name, section) and step.text.startswith(text) and step.nth == nth:
+    for entry, what in BEFORE.items():
+        if is_step(step, transcript, *entry):
             return what
     return None
 
@@ -275,6 +296,13 @@ def race(step, transcript):
     if timeout is None or unlimited or timeout.group(1) in ("200ms", "300ms", "9s"):
         return "deadline"
     return None
+
+
+def with_slack(step):
+    """Returns the command. On real clocks it gets a longer timeout if the recorded one ended well before the default of 5 s."""
+    if cluster.IS_SIMULATED or step.elapsed > 4 or "timeout" in step.text.lower():
+        return step.text
+    return re.sub(r"\betcdctl(?= --endpoints)", f"etcdctl --command-timeout={cluster.SLACK}s", step.text)
 
 
 def shortest_wait(step):

@@ -38,12 +38,18 @@ class Session(checks.Checks):
         everyone = everyone or ",".join(f"infra{i}={self.url(2 * i + 1, scheme)}" for i in range(count))
         self.machine.start(name, ["--name", name, "--data-dir", name + ".etcd", "--listen-client-urls", client,
                                   "--advertise-client-urls", client, "--listen-peer-urls", peer,
-                                  "--initial-advertise-peer-urls", peer, "--initial-cluster", everyone, *flags])
+                                  "--initial-advertise-peer-urls", peer, "--initial-cluster", everyone, *flags,
+                                  *(cluster.STABLE_LEADER if "," in everyone else [])])
 
     def await_health(self, flags, members=1):
         """Waits for each member, because a quorum serves before the last one has published its URLs."""
         for at in [self.at, *(f"--endpoints={self.url(2 * i)}" for i in range(1, members))]:
             self.machine.until(f"etcdctl {at} {flags} endpoint health", lambda _, status: status == 0, 60, "health")
+
+    def await_health_page(self, options):
+        """A member reports that it is unhealthy whenever a read takes it more than a second."""
+        self.machine.until(f"curl -s {options} {self.url(0)}/health",
+                           lambda out, status: (out, status) == (['{"health":"true"}'], 0), 0, "/health")
 
     def check(self, command, status, out="", err="", why=""):
         """`why` is the reason that only quoratectl adds to the error. A command that has to succeed gets the time
@@ -85,10 +91,10 @@ def section_a(s):
         (f"ctl {s.at} --cacert= get foo", 128, "", "Error: empty string is passed to --cacert option"),
         (f"ETCDCTL_CACERT=ca.crt {s.client} {s.at} get foo", 0, "foo\nbar"),
         (f"curl -s -i http://127.0.0.1:{s.ports[0]}/health", 52),
-        (f"curl -s --cacert ca.crt {s.url(0)}/health", 0, '{"health":"true"}'),
         (f"curl -s --cacert ca.crt {s.url(0)}/version", 0, r'\{"etcdserver":"3.4.23","etcdcluster":"3.4.0"\}'),
         (f"ctl {s.at} --cacert=ca.crt endpoint status --cluster", 0, r"(?:https://127.0.0.1:\d+, [^\n]*\n?){3}"),
     ])
+    s.await_health_page("--cacert ca.crt")
     s.check_log("infra0", "tls: first record does not look like a TLS handshake")
     # Go cannot decode the alert by which OpenSSL refuses a certificate, so etcd's message is less exact.
     s.check_log("infra0", "remote error: tls: ", "rejected connection")
@@ -123,8 +129,8 @@ def section_a1(s):
         (f"ctl {s.at} --cacert=ca.crt --cert=old.crt --key=old.key get foo", 1, "", LATE, refused),
         (f"ctl {s.at} --cacert=ca.crt --cert=client.crt get foo", 128, "",
          r"Error: KeyFile and CertFile must both be present\[key: , cert: client.crt\]"),
-        (f"curl -s --cacert ca.crt --cert client.crt --key client.key {s.url(0)}/health", 0, '{"health":"true"}'),
     ])
+    s.await_health_page("--cacert ca.crt --cert client.crt --key client.key")
     # A resumed session keeps the certificate with which it began.
     resume = f"openssl s_client -connect 127.0.0.1:{s.ports[0]} -CAfile ca.crt -ign_eof"
     ask = r"printf 'GET /version HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'"

@@ -203,6 +203,21 @@ static void test_the_full_audit_finishes_an_interrupted_move(void **state)
     teardown(&f);
 }
 
+static void test_a_query_or_fragment_in_a_peer_url_does_not_exempt_a_member(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          "version: 2\nscenario: urls\nmembers: 3\ntimeline:\n"
+          "  - {ctl: \"member update ${n1.id} --peer-urls=${n1.peer}?a\", expect: ok}\n"
+          "  - {after: 1s, ctl: \"member update ${n2.id} --peer-urls=${n2.peer}#a\", expect: ok}\n",
+          false);
+    go_on(&f, "sim:etcd");
+    assert_int_equal(f.run->journal->failures.count, 0);
+    assert_int_not_equal(f.run->journal->examination.isolated, 0);
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,6 +229,7 @@ int main(void)
         cmocka_unit_test(test_a_lost_update_is_missed_if_the_old_url_begins_with_the_new_one),
         cmocka_unit_test(test_a_member_with_a_corrupt_value_disagrees),
         cmocka_unit_test(test_the_full_audit_finishes_an_interrupted_move),
+        cmocka_unit_test(test_a_query_or_fragment_in_a_peer_url_does_not_exempt_a_member),
         cmocka_unit_test(test_values_of_the_initial_data_stay_out_of_the_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -145,6 +145,12 @@ class EndStates(Case):
         self.run_pods(1, "until: 4s", "--start-command", f"(sleep 3; {CTL} {add}) & {ETCD}", fails="complete/absent")
         self.run_pods(1, f"timeline: [{{at: 1s, ctl: '{add}'}}]", "--start-command", ETCD)
 
+    def test_members_with_several_peer_urls_are_examined(self):
+        second = ("QUORATE_PEER_URL=$QUORATE_PEER_URL,${QUORATE_PEER_URL%2380}2390; "
+                  "QUORATE_PEERS=$QUORATE_PEERS,$(echo $QUORATE_PEERS | sed s/2380/2390/g); ")
+        etcd = ETCD.replace("0.0.0.0:2380", "0.0.0.0:2380,http://0.0.0.0:2390")
+        self.assertIn("tested a bare quorum", self.run_pods(3, "until: 1s", "--start-command", second + etcd))
+
     def test_a_full_database_fails(self):
         self.run_pods(1, "load: {mix: {put: 1}, values: 30KiB, rate: 10/s}\nuntil: 2s",
                       "--start-command", ETCD + " --quota-backend-bytes 200000", fails="complete/put")

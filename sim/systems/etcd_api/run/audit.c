@@ -78,7 +78,7 @@ static void finish_moves(struct auditing *a)
         const struct listed_member *listed = member_state_member(state, m->id);
         if (listed != NULL && !m->copied && !m->scripted &&
             config_votes(&a->journal->newest, m->id) &&
-            !listed_member_has_url(listed, settle_peer_url(t, m))) {
+            !auditing_is_listed_at(listed, settle_peer_url(t, m))) {
             settle_update_member(t, m, NULL);
             auditing_wait(a, a->timeout_ns / 10);
         }
@@ -157,8 +157,11 @@ static void examine(struct auditing *a)
         const struct member_view *m = &journal->members[i];
         if (auditing_is_healthy(a, i)) {
             const struct listed_member *listed = member_state_member(journal->audit.state, m->id);
+            const bool update_changes_nothing =
+                !listed->is_learner && listed->peer_urls.count == 1 &&
+                listed_member_has_url(listed, settle_peer_url(a->host->timeline, m));
             plan.voters |= bit(i);
-            plan.updatable |= !listed->is_learner && listed->peer_urls.count == 1 ? bit(i) : 0;
+            plan.updatable |= update_changes_nothing ? bit(i) : 0;
         }
     }
     examine_quorums(a->host, &plan);

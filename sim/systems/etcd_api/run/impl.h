@@ -81,6 +81,8 @@ void auditing_stop_all(struct auditing *a);
 
 /* silent_members.c: to be called after auditing_compare_states. */
 void auditing_check_silent_members(struct auditing *a);
+/* True if the member is listed at each of the URLs, which are separated by commas. */
+bool auditing_is_listed_at(const struct listed_member *listed, const char *urls);
 /* True if the cluster lists the member where it listens, and nothing was done to its data. */
 bool auditing_is_healthy(const struct auditing *a, size_t member);
 

@@ -2,6 +2,8 @@
  * The settle phase demands progress only of a quorum of voters, and a learner's reads are local. */
 #include "impl.h"
 
+#include <strings.h>
+
 static bool has_fault_in_force(const struct journal *journal)
 {
     ARRAY_EACH (fault, journal->faults) {
@@ -12,6 +14,35 @@ static bool has_fault_in_force(const struct journal *journal)
     return false;
 }
 
+/* etcd stores the query and the fragment of a peer URL, but they do not change where it leads. */
+static struct slice address_of(struct slice url)
+{
+    url = slice_cut(&url, '#');
+    return slice_cut(&url, '?');
+}
+
+static bool has_address(const struct listed_member *listed, struct slice address)
+{
+    for (size_t i = 0; i < listed->peer_urls.count; i++) {
+        const char *url = listed->peer_urls.items[i];
+        if (address_of(slice_str(url)).len == address.len &&
+            strncasecmp(url, (const char *)address.ptr, address.len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool auditing_is_listed_at(const struct listed_member *listed, const char *urls)
+{
+    for (struct slice rest = slice_str(urls); rest.len > 0;) {
+        if (!has_address(listed, address_of(slice_cut(&rest, ',')))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool auditing_is_healthy(const struct auditing *a, size_t member)
 {
     const struct member *m = &a->cluster->members[member];
@@ -20,7 +51,7 @@ bool auditing_is_healthy(const struct auditing *a, size_t member)
     return v->running && !v->paused && !v->stopping && !v->wiped && !v->copied &&
            !v->misaddressed && !v->deaf_to_clients && !v->disk_is_damaged && !v->disk_has_failed &&
            !m->rejects_log && machine_disk_is(m->host, DISK_IS_WELL) && listed != NULL &&
-           listed_member_has_url(listed, settle_peer_url(a->host->timeline, v));
+           auditing_is_listed_at(listed, settle_peer_url(a->host->timeline, v));
 }
 
 /* Returns the learners that were read, and lack what was committed in the settle phase. */

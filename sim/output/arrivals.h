@@ -15,6 +15,7 @@ struct command_arrivals {
     size_t count;
     size_t first; /* indexes of the list */
     size_t last;
+    bool is_folded; /* the table shows an equal command in its place */
 };
 
 struct arrivals {

@@ -316,6 +316,9 @@ static void print_arrivals(struct printing *t, const struct arrivals *arrivals, 
     for (; *next < arrivals->list.count && arrivals->list.items[*next].message->at_ns < before_ns;
          ++*next) {
         const struct arrival *arrival = &arrivals->list.items[*next];
+        if (arrivals->of_op[arrival->op].is_folded) {
+            continue;
+        }
         if (t->story || arrival->number <= ARRIVALS_SHOWN) {
             print_arrival(t, arrival, 0);
         } else if (arrival->number == arrivals->of_op[arrival->op].count) {
@@ -384,6 +387,14 @@ static void print_election(struct printing *t, const struct row *row)
     buf_fini(&text);
 }
 
+/* Returns the result of a command, or what it has printed so far if it still runs. */
+static const char *output_of(const struct journal *journal, size_t index)
+{
+    const struct op *op = &journal->ops.items[index];
+    const char *so_far = op->return_ns == NEVER_NS ? command_endless_output(journal, index) : NULL;
+    return so_far != NULL ? so_far : op->result;
+}
+
 /* True if both rows show the same command with the same answer, as happens with `every` and
  * `repeat`. */
 static bool is_equal(const struct journal *journal, const struct row *a, const struct row *b)
@@ -395,7 +406,8 @@ static bool is_equal(const struct journal *journal, const struct row *a, const s
     const struct op *y = &journal->ops.items[b->op];
     return x->outcome == y->outcome && (x->return_ns == NEVER_NS) == (y->return_ns == NEVER_NS) &&
            a->voters == b->voters && a->up == b->up && a->via == b->via &&
-           strcmp(x->arg, y->arg) == 0 && strcmp(x->result, y->result) == 0;
+           strcmp(x->arg, y->arg) == 0 &&
+           strcmp(output_of(journal, a->op), output_of(journal, b->op)) == 0;
 }
 
 /* Returns how many rows after this one are equal to it, without other visible rows between them.
@@ -425,6 +437,17 @@ static void print_folded(struct printing *t, size_t count, const struct row *las
     buf_add_str(t->out, " more of these, the last at ");
     format_time(t->journal, last->time_ns, t->out);
     buf_add_str(t->out, "\n");
+}
+
+/* Hides the responses to the commands of these rows. Without output, they may have differed. */
+static void fold_arrivals(const struct journal *journal, struct arrivals *arrivals,
+                          const struct row *first, const struct row *last)
+{
+    for (const struct row *row = first; row <= last; row++) {
+        if (row->op != SIZE_MAX && *output_of(journal, row->op) != '\0') {
+            arrivals->of_op[row->op].is_folded = true;
+        }
+    }
 }
 
 /* True for the predictions of the oracle during the warm-up. */
@@ -523,6 +546,7 @@ void print_rows(struct printing *t)
             print_op(t, row, &arrivals);
             if (equal >= FOLD_MIN) {
                 print_folded(t, equal, &journal->rows.items[last]);
+                fold_arrivals(journal, &arrivals, row + 1, &journal->rows.items[last]);
                 i = last;
             }
         } else {

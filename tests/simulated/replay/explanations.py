@@ -126,6 +126,16 @@ class Variants(Case):
         self.assertGreater(len(set(re.findall(r"stream +Watch \(of (\S+)\)", text))), 1)
         self.assertNotRegex(text, r"stream +(lock|put)")
 
+    def test_the_events_of_equal_watches_are_shown_once(self):
+        self.scenario("members: 1\nuntil: 2s", *["at: 0s, ctl: watch a"] * 6, "at: 1s, ctl: put a 1")
+        for words, rows in ([], 1), (["--verbose"], 6):
+            self.assertEqual(len(re.findall(r"stream +watch a", self.run_it(*words))), rows)
+
+    def test_watches_with_different_events_are_all_shown(self):
+        self.scenario("members: 1\nprobe: {put: 100ms}\nuntil: 2s",
+                      *[f"at: {200 * i}ms, ctl: watch --prefix ''" for i in range(6)])
+        self.assertEqual(len(set(re.findall(r"stream +watch .*\(of (\S+)\)", self.run_it()))), 6)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -68,6 +68,7 @@ static bool may_be_unlucky(const struct journal *journal)
     }
     for (size_t i = 0; i < s->step_count; i++) {
         const struct step *step = &s->steps[i];
+        /* The nemesis writes this command without flags. */
         may |= step->drawn && ctl_action_is(&step->action.ctl, "auth", "enable") &&
                step->action.ctl.word_count == 2;
     }

@@ -6,7 +6,6 @@
 #include "ctl/ctl.h"
 #include "impl.h"
 
-/* Returns the value of `--flag=VALUE` or `--flag VALUE`; "" if the command lacks the flag. */
 void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
                           const struct task *node, const struct call_client *client)
 {

@@ -1,5 +1,6 @@
 /* Divides an outage into its causes. At each moment the newest open request decides, because it
- * shows why a further attempt does not succeed either. Without one, the last error decides. */
+ * shows why a further attempt does not succeed either. Without one, or if a newer one was
+ * refused, the last error decides. */
 #include "impl.h"
 
 #include "base/each.h"
@@ -108,6 +109,15 @@ static const struct call *failed_call(enum cause cause, const struct call *open,
                : NULL;
 }
 
+/* True if a member has refused a later attempt of the same group, while `open` still waits. */
+static bool is_overtaken(const struct call *open, const struct call *newest)
+{
+    const struct call_client *a = open->route->client;
+    const struct call_client *b = newest->route->client;
+    return newest != open && newest->end == CALL_END_ERROR && is_refusal(newest) &&
+           a->source != SOURCE_COMMAND && a->source == b->source && a->group == b->group;
+}
+
 /* The caller frees `items`. */
 static struct wait_parts parts_of(const struct wait_causes *causes, const struct outage *outage)
 {
@@ -117,12 +127,14 @@ static struct wait_parts parts_of(const struct wait_causes *causes, const struct
     struct wait_parts parts = {0};
     ARRAY(size_t) open = {0}; /* indexes of calls, the newest last */
     const struct call *last = NULL;
+    size_t newest = 0;
     size_t next = 0;
     for (int64_t now_ns = outage->from_ns; now_ns < outage->to_ns;) {
         for (; next < count && calls[next].queued_ns <= now_ns; next++) {
             if (calls[next].end_ns > now_ns - REPETITION_NS &&
                 is_attempt(journal, &calls[next], outage)) {
                 *ARRAY_PUSH(journal->mem, open) = next;
+                newest = next;
                 last = later_of(last, &calls[next]);
             }
         }
@@ -134,6 +146,9 @@ static struct wait_parts parts_of(const struct wait_causes *causes, const struct
         until_ns = call != NULL ? MIN(until_ns, call->end_ns) : until_ns;
         struct wait_cause cause = wait_cause_at(causes, call, now_ns, &until_ns);
         const struct call *failed = failed_call(cause.kind, call, last);
+        if (cause.kind > CAUSE_NO_LEADER && call != NULL && is_overtaken(call, &calls[newest])) {
+            failed = &calls[newest];
+        }
         if (cause.kind == CAUSE_NO_REQUEST && outage->is_of_writes) {
             cause.kind = CAUSE_NO_WRITE;
         }

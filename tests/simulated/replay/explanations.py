@@ -111,6 +111,11 @@ class Variants(Case):
                               "expect: [{at: end, longest-write-outage: <= 1s}]", *steps)
                 self.assertRegex(self.why(7), f's in which requests failed with "[^"]*{error}')
 
+    def test_an_old_open_request_does_not_hide_newer_refusals(self):
+        self.scenario(THREE + "load: {rate: 10/s open, mix: {put: 1}, timeout: 10s}\nuntil: 6s\nsettle: none",
+                      "at: 1s, calls: [{Alarm: {action: ACTIVATE, memberID: 1, alarm: NOSPACE}}]", "at: 1.2s, pause: n3")
+        self.assertRegex(self.why(), rf"[34]\.\d+s in which requests failed with {NO_SPACE}")
+
     def test_a_pause_after_a_timeout_is_still_a_pause(self):
         self.scenario(THREE + "load: {rate: 1/s, mix: {put: 1}, timeout: 100ms, endpoints: n3}\nuntil: 6s",
                       "at: 1s, pause: n3, for: 4s")

@@ -61,6 +61,8 @@ void history_add_beginning(struct history *h);
 
 /* history_calls.c */
 void history_add_calls(struct history *h);
+/* True if the call has failed for lack of a user, a valid token or a permission. */
+bool history_is_denied(const struct history *h, const struct call *call);
 /* `mark` is a word such as "fails", or NULL. */
 void history_add_call(struct history *h, uint32_t index, enum clue clue, const char *mark);
 /* Returns what the call is to the failure if a checker or the search for a divergence has named it;

@@ -1,7 +1,9 @@
 /* Adds the step or call at which a failure begins, whatever the topic of its rule lists. */
 #include "base/each.h"
 #include "history.h"
+#include "journal/call_parts.h"
 #include "origin.h"
+#include "pb/rpc.pb-c.h"
 
 /* Returns a call that was sent at this time, or else the last call of a step before it; CALL_NONE:
  * there is none. */
@@ -89,6 +91,156 @@ static bool add_first_call(struct history *h)
     return sent_ns == from_ns;
 }
 
+static bool writes_key(const struct scene *scene, const struct call *call)
+{
+    return (call_concerns(&scene->journal->calls, call, &scene->subjects, scene->mem) &
+            CONCERNS_WRITE) != 0;
+}
+
+static bool changes_members(const struct scene *scene, const struct call *call)
+{
+    if (call_has_error(call, ERR_ETCD_UNHEALTHY, scene->mem)) {
+        return false;
+    }
+    return call->method == METHOD_MEMBER_ADD || call->method == METHOD_MEMBER_REMOVE ||
+           call->method == METHOD_MEMBER_PROMOTE;
+}
+
+static bool revokes_lease(const struct scene *scene, const struct call *call)
+{
+    return call->method == METHOD_LEASE_REVOKE &&
+           (call_concerns(&scene->journal->calls, call, &scene->subjects, scene->mem) &
+            CONCERNS_LEASE) != 0;
+}
+
+static bool changes_access(const struct scene *scene, const struct call *call)
+{
+    (void)scene;
+    return call->method >= METHOD_AUTH_ENABLE && call->method != METHOD_AUTHENTICATE;
+}
+
+static bool compacts(const struct scene *scene, const struct call *call)
+{
+    (void)scene;
+    return call->method == METHOD_COMPACT;
+}
+
+static bool raises_alarm(const struct scene *scene, const struct call *call)
+{
+    const Etcdserverpb__AlarmRequest *request =
+        call->method == METHOD_ALARM ? call_request(call, scene->mem) : NULL;
+    return request != NULL &&
+           request->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE;
+}
+
+/* Returns the last such call of the timeline that was sent by this time, and not refused. */
+static uint32_t last_change(const struct scene *scene, int64_t time_ns,
+                            bool (*fits)(const struct scene *scene, const struct call *call))
+{
+    const struct call_log *log = &scene->journal->calls;
+    for (size_t i = log->calls.count; i-- > 0;) {
+        const struct call *call = &log->calls.items[i];
+        if (call->sent_ns >= scene->journal->zero_ns && call->sent_ns <= time_ns &&
+            call_may_change(call) && !call_is_refused(call) && fits(scene, call)) {
+            return (uint32_t)i;
+        }
+    }
+    return CALL_NONE;
+}
+
+/* Returns since when there has been no quorum at this time; NEVER_NS: there is one. */
+static int64_t quorum_lost_ns(const struct journal *journal, int64_t time_ns)
+{
+    int64_t lost_ns = NEVER_NS;
+    ARRAY_EACH (sample, journal->oracle.samples) {
+        if (sample->time_ns > time_ns) {
+            break;
+        }
+        if (sample->answer.writes != ORACLE_NEVER) {
+            lost_ns = NEVER_NS;
+        } else if (lost_ns == NEVER_NS) {
+            lost_ns = sample->time_ns;
+        }
+    }
+    return lost_ns;
+}
+
+static void add_change(struct history *h, uint32_t index)
+{
+    if (index != CALL_NONE) {
+        mark(item_of_call(h, index), BEGINS_NEARBY);
+    }
+}
+
+/* Adds the last step or membership change before the quorum was lost, if it is still lost. */
+static void add_quorum_loss(struct history *h)
+{
+    const int64_t lost_ns = quorum_lost_ns(h->journal, h->scene->origin.from_ns);
+    if (lost_ns == NEVER_NS) {
+        return;
+    }
+    const struct row *step = scene_last_step(h->scene, lost_ns);
+    const uint32_t change = last_change(h->scene, lost_ns, changes_members);
+    if (step != NULL &&
+        (change == CALL_NONE || step->time_ns > h->journal->calls.calls.items[change].sent_ns)) {
+        mark(item_of_row(h, step), BEGINS_NEARBY);
+    } else {
+        add_change(h, change);
+    }
+}
+
+/* Adds the last write of the scene's key, and the revocation of the lease that it has attached. */
+static void add_key_changes(struct history *h)
+{
+    struct scene scene = *h->scene;
+    const uint32_t index = last_change(&scene, scene.origin.to_ns, writes_key);
+    add_change(h, index);
+    if (index != CALL_NONE && h->journal->calls.calls.items[index].method == METHOD_PUT) {
+        const Etcdserverpb__PutRequest *put =
+            call_request(&h->journal->calls.calls.items[index], scene.mem);
+        subjects_add_lease(&scene.subjects, put != NULL ? put->lease : 0);
+        add_change(h, last_change(&scene, scene.origin.to_ns, revokes_lease));
+    }
+}
+
+/* Adds the last change of authentication, compaction or alarm before the first call of the interval
+ * that is refused because of one. */
+static void add_refusal_cause(struct history *h)
+{
+    const struct scene *scene = h->scene;
+    ARRAY_EACH (call, h->journal->calls.calls) {
+        if (call->end != CALL_END_ERROR || call->end_ns < scene->origin.from_ns ||
+            call->sent_ns > scene->origin.to_ns) {
+            continue;
+        }
+        if (history_is_denied(h, call) || call_has_error(call, ERR_ETCD_AUTH_FAILED, scene->mem)) {
+            add_change(h, last_change(scene, call->end_ns, changes_access));
+            return;
+        }
+        if (call_has_error(call, ERR_ETCD_COMPACTED, scene->mem)) {
+            add_change(h, last_change(scene, call->end_ns, compacts));
+            return;
+        }
+        if (call->status == GRPC_DATA_LOSS || call_has_error(call, ERR_ETCD_NO_SPACE, scene->mem)) {
+            add_change(h, last_change(scene, call->end_ns, raises_alarm));
+            return;
+        }
+    }
+}
+
+/* An expectation can fail on a state that arose long before the interval. Adds where it arose. */
+static void add_lasting_changes(struct history *h)
+{
+    const struct scene *scene = h->scene;
+    if (scene->f->row == rule_at(RULE_EXPECT_KEY)) {
+        add_key_changes(h);
+    } else if (scene->f->row == rule_at(RULE_EXPECT_END)) {
+        add_change(h, last_change(scene, scene->origin.to_ns, changes_members));
+    }
+    add_quorum_loss(h);
+    add_refusal_cause(h);
+}
+
 void history_add_beginning(struct history *h)
 {
     const struct scene *scene = h->scene;
@@ -101,6 +253,9 @@ void history_add_beginning(struct history *h)
             continue;
         }
         mark(item_of_row(h, row), beginning_of(scene, first->relation, row));
+    }
+    if (scene->f->verdict == VERDICT_UNMET && !scene_is_whole_run(scene)) {
+        add_lasting_changes(h);
     }
     /* A known bug can begin long before the interval in which it does harm. */
     const int64_t began_ns = scene_is_whole_run(scene) ? 0 : scene->f->match.began_ns;

@@ -14,7 +14,7 @@ static bool has_error(const struct history *h, const struct call *call, int erro
     return call_has_error(call, error, h->scene->mem);
 }
 
-static bool is_denied(const struct history *h, const struct call *call)
+bool history_is_denied(const struct history *h, const struct call *call)
 {
     return call->status == GRPC_PERMISSION_DENIED || call->status == GRPC_UNAUTHENTICATED ||
            has_error(h, call, ERR_ETCD_USER_EMPTY);
@@ -55,8 +55,8 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_PUT:
     case METHOD_DELETE_RANGE:
     case METHOD_TXN:
-        return is_denied(h, call) ? CLUE_END_OF_LIST
-                                  : clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
+        return history_is_denied(h, call) ? CLUE_END_OF_LIST
+                                          : clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
     case METHOD_LOCK:
     case METHOD_UNLOCK:
     case METHOD_CAMPAIGN:
@@ -77,7 +77,8 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_LEASE_REVOKE:
     case METHOD_LEASE_TIME_TO_LIVE: return clue_of_keys(h, call, CLUE_LEASE, CONCERNS_LEASE);
     case METHOD_COMPACT: return !call_is_refused(call) ? CLUE_COMPACTIONS : 0;
-    case METHOD_ALARM: return changes_alarm(h, call) && !is_denied(h, call) ? CLUE_ALARMS : 0;
+    case METHOD_ALARM:
+        return changes_alarm(h, call) && !history_is_denied(h, call) ? CLUE_ALARMS : 0;
     case METHOD_MEMBER_ADD:
     case METHOD_MEMBER_REMOVE:
     case METHOD_MEMBER_UPDATE:

@@ -125,6 +125,8 @@ void check_expected_key(struct journal *journal, const struct key_expect *e, con
         rule_held(journal, RULE_EXPECT_KEY);
         return;
     }
-    fail_end(journal, RULE_EXPECT_KEY, e->at, journal_text(journal, "key %s", e->key),
-             e->value != NULL ? e->value : "the key does not exist", got);
+    struct failure *failure =
+        fail_end(journal, RULE_EXPECT_KEY, e->at, journal_text(journal, "key %s", e->key),
+                 e->value != NULL ? e->value : "the key does not exist", got);
+    failure->key = e->key;
 }

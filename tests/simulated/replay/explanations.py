@@ -82,6 +82,24 @@ class Variants(Case):
                       "at: 1s, crash: n2", "at: 1s, crash: n3", *self.LATER)
         self.assertEqual([step for _, step in self.first_steps()][:2], ["crash n2", "crash n3"])
 
+    def test_the_evidence_has_the_old_step_whose_effect_lasts(self):
+        put = "at: 11s, ctl: put b 1, expect: ok"
+        key = "members: 1\nexpect: [{at: end, keys: {a: x}}]"
+        leased = "at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}, {Put: {key: a, value: x, lease: 7}}]"
+        for wanted, head, steps in [
+                ("DeleteRange", key, [leased, "ctl: del a", "ctl: put b 1"]),
+                ("LeaseRevoke", key, [leased, "ctl: lease revoke 7"]),
+                ("MemberRemove", THREE + "expect: [{at: end, voters: 3}]", ["at: 1s, ctl: 'member remove ${n3.id}'"]),
+                ("MemberAdd", "members: 1", ["at: 1s, ctl: 'member add n2 --peer-urls=${n2.peer}'", put]),
+                ("crash n2, n3", THREE, ["at: 1s, crash: [n2, n3]", "at: 2s, cpu: {member: n1, slow: 1ms}", put]),
+                ("AuthEnable", "members: 1",
+                 ["at: 0s, ctl: user add root:x", "ctl: user grant-role root root", "ctl: auth enable", put]),
+                ("Compact", "members: 1", [leased, "ctl: compaction 2", "at: 11s, ctl: get a --rev 1, expect: ok"]),
+                ("Alarm", "members: 1", ["at: 1s, calls: {Alarm: {action: ACTIVATE, memberID: 1, alarm: NOSPACE}}", put])]:
+            with self.subTest(wanted):
+                self.scenario(head, *steps, *self.LATER)
+                self.assertIn(wanted, self.run_it("--brief", code=7).split("what led to it\n")[1].split("\n\n")[0])
+
     def test_the_first_failed_request_does_not_displace_the_fault(self):
         self.scenario(THREE + "load: {rate: 2/s open, endpoints: n1}\nuntil: 12s\nexpect: [{at: end, served: 100%}]",
                       "at: 1.1s, crash: [n2, n3]", *self.LATER)

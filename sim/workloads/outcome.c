@@ -1,4 +1,5 @@
 #include "load/load.h"
+#include "workloads/driver_error.h"
 
 const char *load_outcome_name(enum load_outcome outcome)
 {
@@ -15,8 +16,8 @@ enum load_outcome load_outcome_of(struct slice error)
                                        "etcdserver: no leader"};
     static const char etcd[] = "etcdserver: ";
     /* The result `failed` of a store's driver, as the gateway sends it and as a client words it. */
-    if (slice_starts_with(error, "failed: ") ||
-        slice_starts_with(error, "rpc error: code = FailedPrecondition desc = failed: ")) {
+    if (slice_starts_with(error, DRIVER_FAILED) ||
+        slice_starts_with(error, "rpc error: code = FailedPrecondition desc = " DRIVER_FAILED)) {
         return LOAD_REFUSED;
     }
     if (!slice_starts_with(error, etcd)) {

@@ -5,6 +5,7 @@
 #include "impl.h"
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"
+#include "workloads/driver_error.h"
 
 /* Before the response to an error, so that a client without a rate does not spin; and to a
  * membership change or a transfer, so that polls show it before the next step. */

@@ -17,8 +17,6 @@
 #define DRIVER_RELAY_PORT  61380
 /* The exit code of a server that was killed because `status` has called it halted. */
 #define DRIVER_HALTED DRIVER_EXIT_CODES
-/* How the error of a request begins that certainly had no effect. */
-#define DRIVER_FAILED "failed: "
 
 enum driver_op {
     DRIVER_PUT,

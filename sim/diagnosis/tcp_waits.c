@@ -129,18 +129,6 @@ static bool has_delayed_instances(const struct scene *scene, const struct tcp_wa
     return false;
 }
 
-/* Returns the metric whose limit was missed; FIGURE_KIND_COUNT: the failure is about none. */
-static enum figure_kind metric_of(const struct failure *f)
-{
-    for (enum figure_kind kind = 0; kind < FIGURE_KIND_COUNT; kind++) {
-        const char *name = kind == FIGURE_SERVED ? "percentage served" : figure_types[kind].name;
-        if (slice_starts_with(slice_str(f->rule), name)) {
-            return kind;
-        }
-    }
-    return FIGURE_KIND_COUNT;
-}
-
 static bool has_spoiled_metric(const struct scene *scene, enum figure_kind kind,
                                const struct tcp_wait *wait, struct span during)
 {
@@ -184,8 +172,8 @@ static bool has_led_to_failure(const struct scene *scene, const struct tcp_wait 
     if (!is_noticeable(during) || (f->verdict != VERDICT_STALLED && f->verdict != VERDICT_UNMET)) {
         return false;
     }
-    if (metric_of(f) != FIGURE_KIND_COUNT) {
-        return has_spoiled_metric(scene, metric_of(f), wait, during);
+    if (f->limit != NULL) {
+        return has_spoiled_metric(scene, f->limit->kind, wait, during);
     }
     if (is_of_client(wait)) {
         return holds_call(scene->journal, SINGLE_CALL, wait, during) ||

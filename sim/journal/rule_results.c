@@ -300,6 +300,7 @@ struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct
     failure->key = breach.key;
     failure->command = breach.command;
     failure->command_error = breach.command_error;
+    failure->limit = breach.limit;
     failure->objection = breach.objection;
     failure->violation = breach.violation;
     failure->missed = breach.missed;

@@ -83,7 +83,8 @@ static void fail_missed(struct figure_checking *j, const struct figure_expect *e
         figures_explain_calls(j->journal, f, &origin, &why);
     }
     /* Otherwise `shrink` would turn a run with two leaders into one with none. */
-    if (e->kind == FIGURE_MOST_LEADERS && value == 0) {
+    const bool has_no_leader = e->kind == FIGURE_MOST_LEADERS && value == 0;
+    if (has_no_leader) {
         subject =
             journal_text(j->journal, "no leader of %s", scenario_group_name(j->journal->s, group));
     }
@@ -94,6 +95,7 @@ static void fail_missed(struct figure_checking *j, const struct figure_expect *e
                                 .got = buf_cstr(&got),
                                 .why = buf_cstr(&why),
                                 .name = subject,
+                                .limit = has_no_leader ? NULL : e,
                                 .origin = origin});
 }
 

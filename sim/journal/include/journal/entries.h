@@ -276,6 +276,7 @@ struct failure {
     const char *key;
     const struct ctl_action *command;
     const char *command_error;
+    const struct figure_expect *limit;
     const struct objection *objection;
     const struct invariants_violation *violation;
     revision_t missed;

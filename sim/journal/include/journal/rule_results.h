@@ -26,6 +26,7 @@ struct breach {
     const char *key;
     const struct ctl_action *command;  /* of a step that was not as expected; may be NULL */
     const char *command_error;         /* NULL: the command has not exited with an error */
+    const struct figure_expect *limit; /* of the metric that names the failure; may be NULL */
     const struct objection *objection; /* to an answer; the second line of `text` is then the law */
     const struct invariants_violation *violation; /* of a rule of Raft */
     revision_t missed;                            /* the first event that a watch lacks; 0: none */

@@ -268,8 +268,8 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem)
 {
     struct buf missing = {.mem = mem};
-    if (app_commands_missing(&platforms->given.apps, s, &missing) > 0 ||
-        target_app_refusals(&platforms->given.apps, s, &missing) > 0) {
+    if (app_commands_missing(&platforms->given.apps, s, NULL, &missing) > 0 ||
+        target_app_refusals(&platforms->given.apps, s, NULL, &missing) > 0) {
         buf_add_str(&missing, "nothing was run\n");
         cmd_show(stderr, &missing);
         return false;

@@ -219,7 +219,7 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
                 kept->run.server, stored->on);
         return false;
     }
-    if (app_commands_missing(&given->apps, kept->s, &text) > 0 ||
+    if (app_commands_missing(&given->apps, kept->s, NULL, &text) > 0 ||
         (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps)) ||
         (members_are_pods(&stored->apps.member) && !members_are_pods(&given->apps.member)) ||
         (stored->apps.host_files.count > 0 && given->apps.host_files.count == 0)) {

@@ -30,14 +30,16 @@ bool app_commands_has_single(const struct app_commands *commands)
 }
 
 size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
-                            struct buf *out)
+                            struct position *first, struct buf *out)
 {
-    size_t count = holdings_without_owner(commands, s, out);
+    struct position at = {0};
+    size_t count = holdings_without_owner(commands, s, &at, out);
     if (s->pod_domain != NULL && !members_are_pods(&commands->member)) {
         buf_printf(out,
                    "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND, "
                    "--manifest FILE or --render COMMAND\n",
                    s->path, s->pods_at.line, s->pods_at.column);
+        at = count == 0 ? s->pods_at : at;
         count++;
     }
     for (size_t k = 0; k < s->app_count; k++) {
@@ -53,7 +55,11 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
             buf_printf(out, " or --image %s=DIR", app->name);
         }
         buf_add_u8(out, '\n');
+        at = count == 0 ? app->at : at;
         count++;
+    }
+    if (first != NULL && count > 0) {
+        *first = at;
     }
     return count;
 }

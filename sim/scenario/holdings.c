@@ -176,7 +176,7 @@ struct holding_list holdings_of(const struct scenario *s, const struct app_spec 
 }
 
 size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
-                              struct buf *out)
+                              struct position *first, struct buf *out)
 {
     const bool has_apps = s->app_count > scenario_tool_count(s);
     size_t count = 0;
@@ -187,6 +187,7 @@ size_t holdings_without_owner(const struct app_commands *commands, const struct 
             continue;
         }
         const struct position at = has_apps ? s->apps[0].at : (struct position){1, 1};
+        *first = at;
         buf_printf(out, "%s:%d:%d: --holds %s ", s->path, at.line, at.column, *text);
         if (!has_apps) {
             buf_add_str(out, "needs a program that keeps running, not a command after `--`; use "

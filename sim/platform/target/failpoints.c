@@ -107,7 +107,7 @@ static const char *go_program_of(const char *line, struct mem *mem)
 }
 
 size_t target_app_refusals(const struct app_commands *commands, const struct scenario *s,
-                           struct buf *out)
+                           struct position *first, struct buf *out)
 {
     if (members_are_pods(&commands->member) && pods_refuse(&commands->member, s, out)) {
         return 1;
@@ -128,6 +128,9 @@ size_t target_app_refusals(const struct app_commands *commands, const struct sce
             if (path != NULL && !program_has(path, path, a, &why)) {
                 buf_printf(out, "%s:%d:%d: %s\n", s->path, a->at.line, a->at.column,
                            buf_cstr(&why));
+                if (first != NULL) {
+                    *first = a->at;
+                }
                 return 1;
             }
         }

@@ -18,6 +18,7 @@ void refuse(struct checking *c, struct position at, const char *format, ...)
     buf_printf(&line, "%s:%d:%d: ", c->s->path, at.line, at.column);
     if (c->found.count++ == 0) {
         c->found.first_reason = c->out->len + line.len;
+        c->found.first_at = at;
     }
     buf_vprintf(&line, format, args);
     buf_add_str(&line, "\n");

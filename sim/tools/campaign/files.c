@@ -60,22 +60,26 @@ int files_read(const char *path, struct buf *into)
     return err;
 }
 
-/* Appends the reasons to the empty `lines` if it cannot. */
-static bool can_run(struct campaign *c, const struct scenario *s, struct buf *lines)
+/* Appends the reasons to the empty `lines` if it cannot, and sets `at` if the first one has a
+ * position. */
+static bool can_run(struct campaign *c, const struct scenario *s, struct position *at,
+                    struct buf *lines)
 {
     /* In a suite, such a run would only waste time. */
     if (c->options.test != NULL && c->options.checks_gaps &&
         !needs_are_met(s, c->options.target, &c->options.apps, lines)) {
+        *at = s->needs.at;
         return false;
     }
-    if (app_commands_missing(&c->options.apps, s, lines) > 0) {
+    if (app_commands_missing(&c->options.apps, s, at, lines) > 0) {
         return false;
     }
-    if (target_app_refusals(&c->options.apps, s, lines) > 0) {
+    if (target_app_refusals(&c->options.apps, s, at, lines) > 0) {
         buf_add_slice(&c->lacking_failpoints, buf_slice(lines));
         return false;
     }
     const struct refusals refusals = target_refusals(c->options.target, s, lines);
+    *at = refusals.first_at;
     /* With another refusal, the scenario may be meant for a program that is not given. */
     if (refusals.count > 0 && refusals.lacking_failpoints == refusals.count &&
         text_find(buf_slice(&c->lacking_failpoints), buf_cstr(lines)) < 0) {
@@ -93,10 +97,11 @@ static void weigh(struct part *part, struct inclusion how)
 static void add_case(struct campaign *c, struct scenario *s, size_t index, struct inclusion how)
 {
     struct buf lines = {.mem = c->mem};
+    struct position at = {0};
     struct campaign_sink *sink = c->options.sink;
     if (sink != NULL && sink->wants != NULL && !sink->wants(sink, s)) {
         scenario_free(s);
-    } else if (can_run(c, s, &lines)) {
+    } else if (can_run(c, s, &at, &lines)) {
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
         chart_prepare(c->options.apps.member.chart, s);
         part->s = s;
@@ -105,7 +110,7 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         weigh(part, how);
         (void)gaps_check_scenario(c, s, NULL, 0);
     } else {
-        not_run_add(c, s, buf_cstr(&lines));
+        not_run_add(c, s, at, buf_cstr(&lines));
         scenario_free(s);
     }
     buf_fini(&lines);

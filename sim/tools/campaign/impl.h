@@ -684,8 +684,9 @@ void probes_tell(const struct campaign *c, struct buf *out);
 /* Appends the names of the probes that should have been reached, each after a space. */
 void probes_add_missing(const struct campaign *c, struct buf *out);
 
-/* Keeps the first line of `reasons`. */
-void not_run_add(struct campaign *c, const struct scenario *s, const char *reasons);
+/* Keeps the first line of `reasons`, whose position is `at`; line 0: it has none. */
+void not_run_add(struct campaign *c, const struct scenario *s, struct position at,
+                 const char *reasons);
 void not_run_fini(struct campaign *c);
 void not_run_title(const struct campaign *c, const struct not_run *entry, struct buf *out);
 /* Appends a warning for each of the user's own scenarios. */

@@ -4,23 +4,14 @@
 #include "impl.h"
 #include "shipped/shipped.h"
 
-/* Returns the line of a reason that begins with "PATH:LINE:", or else 1. */
-static uint64_t line_of(const char *reason, const char *path)
-{
-    struct slice rest = slice_from(slice_str(reason), strlen(path) + 1);
-    uint64_t line = 0;
-    bool has_line = slice_starts_with(slice_str(reason), path) &&
-                    slice_to_u64(slice_cut(&rest, ':'), &line) == 0 && line > 0;
-    return has_line ? line : 1;
-}
-
-void not_run_add(struct campaign *c, const struct scenario *s, const char *reasons)
+void not_run_add(struct campaign *c, const struct scenario *s, struct position at,
+                 const char *reasons)
 {
     struct not_run *entry = ARRAY_PUSH(c->mem, c->not_run);
     entry->name = mem_strdup(c->mem, s->name, strlen(s->name));
     entry->path = mem_strdup(c->mem, s->path, strlen(s->path));
     entry->reason = mem_strdup(c->mem, reasons, strcspn(reasons, "\n"));
-    entry->line = line_of(entry->reason, s->path);
+    entry->line = at.line > 0 ? (uint64_t)at.line : 1;
     entry->is_gap = gaps_check_scenario(c, s, entry->reason, entry->line);
     entry->warns = !entry->is_gap && !shipped_contains(s->path);
 }

@@ -115,7 +115,8 @@ struct scenario *reproducer_parse(const struct campaign *c, struct slice text, s
     struct scenario *s = NULL;
     size_t count = 0;
     if (scenario_parse(text, c->parts.items[part].s->path, &s, &mistakes, &count) != 0 ||
-        app_commands_missing(&c->options.apps, s, &mistakes) > 0 || !reproducer_can_run(c, s)) {
+        app_commands_missing(&c->options.apps, s, NULL, &mistakes) > 0 ||
+        !reproducer_can_run(c, s)) {
         scenario_free(s);
         s = NULL;
     }

@@ -227,9 +227,10 @@ const char *app_commands_find(const struct app_commands *commands, const char *n
 const struct app_image *app_commands_image(const struct app_commands *commands, struct slice name);
 /* True if a single command runs beside the timeline: that after `--`, or that of its image. */
 bool app_commands_has_single(const struct app_commands *commands);
-/* Appends `PATH:LINE:COLUMN: text` for each application without a command. Returns their number. */
+/* Appends `PATH:LINE:COLUMN: text` for each application without a command. Returns their number. If
+ * there is one, sets `first`, which may be NULL, to the position of the first. */
 size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
-                            struct buf *out);
+                            struct position *first, struct buf *out);
 /* True if the line is more than words between blanks, so that a shell has to run it. */
 bool app_line_needs_shell(const char *line);
 /* Returns the arguments that run the line. They end with NULL. */

@@ -43,9 +43,9 @@ const struct app_spec *holdings_owner(const struct scenario *s, struct slice nam
 struct holding_list holdings_of(const struct scenario *s, const struct app_spec *app,
                                 const struct app_commands *commands, struct mem *mem);
 /* Appends an error for each --holds that would check nothing in the scenario, and returns their
- * number. */
+ * number. If there is one, sets `first` to its position. */
 size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
-                              struct buf *out);
+                              struct position *first, struct buf *out);
 /* True if they give different counts for one prefix. */
 bool holdings_contradict(const struct holding *a, const struct holding *b);
 

@@ -67,15 +67,17 @@ struct refusals {
     size_t count;
     size_t lacking_failpoints; /* of them: the program has no such function or lock */
     size_t first_reason;       /* its offset in the text */
+    struct position first_at;
 };
 
 /* Appends a line `PATH:LINE:COLUMN: reason` for each part of the scenario that cannot be done to
  * this target. Indented lines continue a reason. The target may be NULL. */
 struct refusals target_refusals(const struct target *target, const struct scenario *s,
                                 struct buf *out);
-/* Likewise for the first failpoint that the program of an application lacks. Returns 0 or 1. */
+/* Likewise for the first failpoint that the program of an application lacks. Returns 0 or 1. Sets
+ * `first`, which may be NULL, if the reason has a position. */
 size_t target_app_refusals(const struct app_commands *commands, const struct scenario *s,
-                           struct buf *out);
+                           struct position *first, struct buf *out);
 /* Returns true and appends the reason if none of these binaries has the failpoint in a function
  * that the action names. Only a run shows which binaries a driver or a script starts. */
 bool target_lacks_failpoint(const char *const *paths, size_t count, const struct action *a,

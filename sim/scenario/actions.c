@@ -172,6 +172,7 @@ static const struct key_rule start_keys[] = {
 
 void action_start(struct parser *p, void *into, const struct tree *t)
 {
+    const struct map_role role = {.what = "`start`", .action = "start"};
     struct step_reading *r = into;
     if (!action_begin(p, r, t, ACTION_START, "start")) {
         return;
@@ -181,7 +182,7 @@ void action_start(struct parser *p, void *into, const struct tree *t)
     } else if (tree_get(t, "member") == NULL) {
         diagnostic_add(p->m, t->at, "`start` needs `member`");
     } else {
-        MAP_READ(p, t, "`start`", start_keys, r);
+        MAP_READ_AS(p, t, role, start_keys, r);
     }
     const struct action *a = &r->step->action;
     bool several = a->who.count > 1 || (a->who.count == 1 && a->who.items[0].kind != WHO_MEMBER);
@@ -222,6 +223,7 @@ static const struct key_rule crash_keys[] = {
 
 void action_crash(struct parser *p, void *into, const struct tree *t)
 {
+    const struct map_role role = {.what = "`crash`", .action = "crash"};
     struct step_reading *r = into;
     if (t->kind != TREE_MAP) {
         read_victims(p, r, t, ACTION_CRASH, "crash");
@@ -233,7 +235,7 @@ void action_crash(struct parser *p, void *into, const struct tree *t)
     }
     bool at_sync = tree_get(t, "sync") != NULL;
     int places = (tree_get(t, "call") != NULL) + (tree_get(t, "probe") != NULL) + at_sync;
-    if (action_begin(p, r, t, ACTION_TRAP, "crash") && MAP_READ(p, t, "`crash`", crash_keys, r) &&
+    if (action_begin(p, r, t, ACTION_TRAP, "crash") && MAP_READ_AS(p, t, role, crash_keys, r) &&
         (tree_get(t, "member") == NULL || places != 1 ||
          (tree_get(t, "file") != NULL && !at_sync))) {
         diagnostic_add(p->m, t->at,

@@ -261,13 +261,14 @@ static void add_instances(struct parser *p, struct app_spec *app)
 
 static void read_app(struct parser *p, const struct tree *key, const struct tree *t)
 {
+    const struct map_role role = {.what = "an application", .kind = MAP_APPLICATION};
     struct app_spec app = {.name = key->text,
                            .at = key->at,
                            .count = 1,
                            .running = UINT64_MAX,
                            .checks_recovery = true};
     if (!name_is_word(p, app.name, app.at) ||
-        (t->kind != TREE_NULL && !MAP_READ(p, t, "an application", app_keys, &app))) {
+        (t->kind != TREE_NULL && !MAP_READ_AS(p, t, role, app_keys, &app))) {
         return;
     }
     if (app.running != UINT64_MAX && app.running > app.count) {

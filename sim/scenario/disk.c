@@ -364,9 +364,10 @@ static void check(struct parser *p, const struct action *a, const struct tree *t
 
 void disk_action_read(struct parser *p, struct action *a, const struct tree *t)
 {
+    const struct map_role role = {.what = "`disk`", .kind = MAP_DISK, .action = "disk"};
     size_t before = p->m->count;
     p->disk = true;
-    if (map_read(p, t, "`disk`", disk_keys, DISK_KEYS, a)) {
+    if (map_read_as(p, t, role, disk_keys, DISK_KEYS, a)) {
         check(p, a, t, before);
     }
     p->disk = false;

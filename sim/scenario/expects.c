@@ -530,6 +530,7 @@ static const struct key_rule expectation_keys[] = {
 
 void expects_read(struct parser *p, struct expansion *e, const struct tree *t)
 {
+    const struct map_role role = {.what = "an expectation", .kind = MAP_EXPECTATION};
     struct expanded *items = NULL;
     if (t->kind != TREE_LIST) {
         diagnostic_add(p->m, t->at, "`expect` is a list, not %s: [{at: end, elections: 0}]",
@@ -544,7 +545,7 @@ void expects_read(struct parser *p, struct expansion *e, const struct tree *t)
         const struct tree *item = items[i].tree;
         p->s->expects[i] = item;
         struct expect_reading r = {0};
-        if (!MAP_READ(p, item, "an expectation", expectation_keys, &r)) {
+        if (!MAP_READ_AS(p, item, role, expectation_keys, &r)) {
             continue;
         }
         if ((r.during == NULL) == (r.at == NULL)) {

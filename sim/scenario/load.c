@@ -58,6 +58,7 @@ void load_op_rules(struct key_rule *rules, const char *form, bool recorded)
 
 static void read_mix(struct parser *p, void *into, const struct tree *t)
 {
+    const struct map_role role = {.what = "`mix`", .kind = MAP_MIX};
     struct key_rule rules[LOAD_OPS];
     struct load_spec *load = into;
     uint64_t sum = 0;
@@ -69,7 +70,7 @@ static void read_mix(struct parser *p, void *into, const struct tree *t)
         return;
     }
     load_op_rules(rules, MIX_FORM, false);
-    if (!MAP_READ(p, t, "`mix`", rules, load)) {
+    if (!MAP_READ_AS(p, t, role, rules, load)) {
         return;
     }
     for (size_t i = 0; i < LOAD_OPS; i++) {
@@ -435,11 +436,12 @@ static const struct key_rule load_keys[] = {
 
 static void read_one(struct parser *p, const struct tree *t)
 {
+    const struct map_role role = {.what = "`load`", .kind = MAP_LOAD};
     struct load_spec *load = &p->s->loads[p->s->load_count++];
     *load = (struct load_spec){
         .clients = 1, .mix = {[LOAD_OP_PUT] = 1, [LOAD_OP_GET] = 1}, .keys = 10, .at = t->at};
     load->name = usual_name(p, p->s->load_count);
-    MAP_READ(p, t, "`load`", load_keys, load);
+    MAP_READ_AS(p, t, role, load_keys, load);
     check_hold(p, load, t);
     for (size_t i = 0; i < load->request_count; i++) {
         const struct load_request *r = &load->requests[i];

@@ -284,6 +284,7 @@ static const struct key_rule member_keys[] = {
 
 static void read_listed(struct parser *p, const struct tree *name, const struct tree *t)
 {
+    const struct map_role role = {.what = "a member", .kind = MAP_MEMBER};
     if (name->kind != TREE_SCALAR) {
         diagnostic_add(p->m, name->at, "a member is a name, not %s", tree_kind_name(name));
         return;
@@ -301,7 +302,7 @@ static void read_listed(struct parser *p, const struct tree *name, const struct 
     }
     r.spec->added_by = SIZE_MAX;
     if (t != NULL && t->kind != TREE_NULL) {
-        MAP_READ(p, t, "a member", member_keys, &r);
+        MAP_READ_AS(p, t, role, member_keys, &r);
     }
     if (r.peer != NULL && r.client != NULL && r.spec->peer_port == r.spec->client_port) {
         diagnostic_add(p->m, r.client->at, "`peer` and `client` have the same port");

@@ -369,9 +369,10 @@ static const struct key_rule root_keys[] = {
 
 static void read_root(struct parser *p, struct expansion *e, const struct tree *root)
 {
+    const struct map_role role = {.what = "a scenario", .kind = MAP_SCENARIO};
     const struct position top = root->at;
     p->s->root = root;
-    if (!MAP_READ(p, root, "a scenario", root_keys, NULL)) {
+    if (!MAP_READ_AS(p, root, role, root_keys, NULL)) {
         return;
     }
     if (!p->s->tcp_backoff_given) {

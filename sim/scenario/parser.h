@@ -110,9 +110,34 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
 #define MAP_READ(p, t, what, rules, into) \
     map_read((p), (t), (what), (rules), sizeof(rules) / sizeof((rules)[0]), (into))
 
+/* The maps for whose unknown keys hints.c knows the right forms. */
+enum map_kind {
+    MAP_OTHER,
+    MAP_SCENARIO,
+    MAP_APPLICATION,
+    MAP_MEMBER,
+    MAP_STEP,
+    MAP_DISK,
+    MAP_LOAD,
+    MAP_MIX,
+    MAP_EXPECTATION
+};
+
+struct map_role {
+    const char *what; /* as in map_read */
+    enum map_kind kind;
+    const char *action; /* the key of the action whose value the map is; may be NULL */
+};
+
+/* Like map_read, with hints for unknown keys. */
+bool map_read_as(struct parser *p, const struct tree *t, struct map_role role,
+                 const struct key_rule *rules, size_t count, void *into);
+#define MAP_READ_AS(p, t, role, rules, into) \
+    map_read_as((p), (t), (role), (rules), sizeof(rules) / sizeof((rules)[0]), (into))
+
 /* hints.c: returns the right form for the key `index` of the map `t`, which does not belong there;
- * NULL: none is known. `map` is its name in messages. */
-const char *key_hint(struct parser *p, const char *map, const struct tree *t, size_t index);
+ * NULL: none is known. */
+const char *key_hint(struct parser *p, struct map_role map, const struct tree *t, size_t index);
 
 /* Returns a list of the keys' names for messages, such as "loss, delay or rate", with the word
  * `last` before the last one. Lives as long as the parser's memory. */

@@ -401,11 +401,12 @@ static const struct key_rule own_keys[] = {
 
 static void read_step(struct parser *p, const struct tree *t, const struct key_rule *keys)
 {
+    const struct map_role role = {.what = "a step", .kind = MAP_STEP};
     struct step_reading r = {.step = &p->s->steps[p->step]};
     size_t before = p->m->count;
     r.step->at = t->at;
     r.step->source = t;
-    if (!map_read(p, t, "a step", keys, OWN_KEYS + link_key_count, &r)) {
+    if (!map_read_as(p, t, role, keys, OWN_KEYS + link_key_count, &r)) {
         return;
     }
     check_trigger(p, &r);

@@ -52,11 +52,11 @@ static void read_plain(struct parser *p, const struct key_rule *rule, void *into
     }
 }
 
-bool map_read(struct parser *p, const struct tree *t, const char *what,
-              const struct key_rule *rules, size_t count, void *into)
+bool map_read_as(struct parser *p, const struct tree *t, struct map_role role,
+                 const struct key_rule *rules, size_t count, void *into)
 {
     if (t->kind != TREE_MAP) {
-        diagnostic_add(p->m, t->at, "%s is a map of keys, not %s", what, tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "%s is a map of keys, not %s", role.what, tree_kind_name(t));
         return false;
     }
     for (size_t i = 0; i < t->count; i++) {
@@ -67,7 +67,7 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
                 rule = &rules[j];
             }
         }
-        const char *hint = rule == NULL ? key_hint(p, what, t, i) : NULL;
+        const char *hint = rule == NULL ? key_hint(p, role, t, i) : NULL;
         if (hint != NULL) {
             diagnostic_add(p->m, key->at, "unknown key \"%s\"; write %s", key->text, hint);
         } else if (rule == NULL) {
@@ -86,6 +86,12 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
         }
     }
     return true;
+}
+
+bool map_read(struct parser *p, const struct tree *t, const char *what,
+              const struct key_rule *rules, size_t count, void *into)
+{
+    return map_read_as(p, t, (struct map_role){.what = what}, rules, count, into);
 }
 
 const char *key_names(struct parser *p, const struct key_rule *rules, size_t count,

@@ -22,7 +22,7 @@ static void print_failure(const struct journal *journal, const struct failure *f
     buf_printf(&text, " (%s) %s", verdict_name(f->verdict),
                warns ? "is a known stall of etcd, and does not fail this scenario"
                      : "is listed in --known");
-    print_labelled(warns ? "warning:" : "accepted:", buf_cstr(&text), out);
+    print_labelled(warns ? LABEL_WARNING : LABEL_ACCEPTED, buf_cstr(&text), out);
     if (f->match.bug == NULL) {
         buf_clear(&text);
         format_names(journal, f->text, &text);
@@ -76,7 +76,7 @@ static void print_expectations(const struct journal *journal, enum expectations 
     if (has_failure_after_stall(journal)) {
         buf_add_str(&text, "; etcd's stall began earlier, and may be the cause");
     }
-    print_labelled("expected:", buf_cstr(&text), out);
+    print_labelled(LABEL_EXPECTED, buf_cstr(&text), out);
     buf_fini(&text);
 }
 

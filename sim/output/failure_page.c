@@ -320,20 +320,34 @@ static struct slice cut_entry(struct slice *rest)
     const struct slice all = *rest;
     do {
         (void)slice_cut(rest, '\n');
-    } while (slice_starts_with(*rest, " ") || slice_starts_with(*rest, "answer "));
+    } while (slice_starts_with(*rest, " ") || slice_starts_with(*rest, LABEL_ANSWER " "));
     return slice_of(all.ptr, all.len - rest->len);
+}
+
+static bool is_among(struct slice label, const char *const *labels, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (slice_eq_str(label, labels[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* `earlier` entries have had the same label. What qualifies the verdict is never left out. */
 static size_t rank_of_note(struct slice label, size_t earlier)
 {
-    static const char essential[] = "service\noutage\nlost\nhistories\nhistory\nrequests\nreached\n"
-                                    "caveat\nunchecked\nwarning:\naccepted:\nexpected:";
-    if (earlier == 0 && page_has_lines(essential, label)) {
+    static const char *const essential[] = {LABEL_SERVICE,   LABEL_OUTAGE,   LABEL_LOST,
+                                            LABEL_HISTORIES, LABEL_HISTORY,  LABEL_REQUESTS,
+                                            LABEL_REACHED,   LABEL_CAVEAT,   LABEL_UNCHECKED,
+                                            LABEL_WARNING,   LABEL_ACCEPTED, LABEL_EXPECTED};
+    if (earlier == 0 && is_among(label, essential, COUNT(essential))) {
         return RANK_ALWAYS;
     }
     /* These have metrics and advice, which say little about a failure. */
-    const bool is_minor = page_has_lines("why\nfigures\ncalls\napps\nquestion", label);
+    static const char *const minor[] = {LABEL_WHY, LABEL_FIGURES, LABEL_CALLS, LABEL_APPS,
+                                        LABEL_QUESTION};
+    const bool is_minor = is_among(label, minor, COUNT(minor));
     return (is_minor ? RANK_MINOR : RANK_CONTEXT) + 8 * earlier;
 }
 

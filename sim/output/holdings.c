@@ -37,7 +37,7 @@ void print_holdings(const struct journal *journal, struct buf *out)
     ARRAY_EACH (item, journal->holding_notes) {
         const struct holding_note *note = *item;
         for (size_t i = 0; i < note->losses.count && i < LOSSES_SHOWN; i++) {
-            add_line(i == 0 ? "warning:" : "", note->losses.items[i], out);
+            add_line(i == 0 ? LABEL_WARNING : "", note->losses.items[i], out);
         }
         if (note->losses.count > LOSSES_SHOWN) {
             buf_printf(out, "%*sand %zu more\n", INDENT, "", note->losses.count - LOSSES_SHOWN);

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "diagnosis/diagnosis.h"
+#include "figures/labels.h"
 #include "journal/journal.h"
 #include "output/output.h"
 

@@ -65,8 +65,9 @@ static void add_line(const char *start, const char *text, struct buf *out)
 static void add_answer(const struct scenario *s, bool in_doubt, struct buf *lines)
 {
     if (s->answer != NULL) {
-        add_line("question\t", s->about, lines);
-        add_line(in_doubt ? "answer\t" ANSWER_IN_DOUBT : "answer\t", s->answer, lines);
+        add_line(LABEL_QUESTION "\t", s->about, lines);
+        add_line(in_doubt ? LABEL_ANSWER "\t" ANSWER_IN_DOUBT : LABEL_ANSWER "\t", s->answer,
+                 lines);
     }
 }
 
@@ -82,7 +83,7 @@ void write_remarks(const struct journal *journal, struct buf *out)
 {
     for (size_t i = 0; i < journal->caveats.count; i++) {
         if (!caveat_is_not_done(journal->caveats.items[i].kind)) {
-            add_line("caveat\t", journal->caveats.items[i].text, out);
+            add_line(LABEL_CAVEAT "\t", journal->caveats.items[i].text, out);
         }
     }
     add_answer(journal->given, journal->failures.count > 0, out);

@@ -141,13 +141,13 @@ static void print_unchecked(struct printing *t)
     struct buf text = {.mem = journal->mem};
     size_t unchecked = count_unchecked(journal);
     if (!t->story && unchecked > 0) {
-        buf_printf(t->out, "unchecked  %zu rule%s in this run; --verbose has the names\n",
+        buf_printf(t->out, LABEL_UNCHECKED "  %zu rule%s in this run; --verbose has the names\n",
                    unchecked, unchecked == 1 ? "" : "s");
     }
     for (enum need need = 0; need < NEED_COUNT && t->story; need++) {
         buf_clear(&text);
         (void)rules_write_unchecked(&journal->tally, need, &text);
-        print_list(t, "unchecked", buf_cstr(&text));
+        print_list(t, LABEL_UNCHECKED, buf_cstr(&text));
     }
 }
 
@@ -177,7 +177,7 @@ static void print_prominent_caveats(struct printing *t)
 {
     ARRAY_EACH (caveat, t->journal->caveats) {
         if (is_prominent(caveat)) {
-            print_counted(t, "caveat", caveat->text, caveat->count);
+            print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);
         }
     }
 }
@@ -187,7 +187,7 @@ static void print_caveats(struct printing *t)
     for (size_t i = 0; i < t->journal->caveats.count; i++) {
         const struct caveat *caveat = &t->journal->caveats.items[i];
         if (is_minor(caveat) && (t->story || !caveat->is_routine)) {
-            print_counted(t, "caveat", caveat->text, caveat->count);
+            print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);
         }
     }
 }
@@ -252,7 +252,7 @@ static void print_not_done(struct printing *t)
         const struct not_done *entry = &t->journal->not_done.items[i];
         const char *title = entry->kind == NOT_DONE_DROPPED     ? "left out"
                             : entry->kind == NOT_DONE_NOT_DRAWN ? "not drawn"
-                                                                : "caveat";
+                                                                : LABEL_CAVEAT;
         if (entry->kind != NOT_DONE_UNREACHED) {
             print_counted(t, title, entry->text, entry->count);
         }
@@ -266,7 +266,7 @@ static void print_reach(struct printing *t)
         [REACH_UNCHECKED] = "unchecked: not every event of `reaches` is visible in this run",
         [REACH_MISSED] = "NO, so the verdict says nothing about the scenario's target situation"};
     if (t->journal->reach != REACH_UNNAMED) {
-        print_list(t, "reached", words[t->journal->reach]);
+        print_list(t, LABEL_REACHED, words[t->journal->reach]);
     }
     ARRAY_EACH (entry, t->journal->not_done) {
         if (entry->kind == NOT_DONE_UNREACHED) {
@@ -283,7 +283,7 @@ static void print_futile_steps(struct printing *t)
         const struct not_done *entry = &t->journal->not_done.items[i];
         if ((entry->kind == NOT_DONE_NO_EFFECT && entry->line != 0) ||
             entry->kind == NOT_DONE_OTHER_LINKS) {
-            print_counted(t, "caveat", entry->text, entry->count);
+            print_counted(t, LABEL_CAVEAT, entry->text, entry->count);
         }
     }
 }
@@ -326,7 +326,7 @@ static void print_concurrency(struct printing *t)
     const struct driver_record *driver = t->journal->platform.driver;
     buf_clear(&t->scratch);
     output_concurrency(driver != NULL ? driver->most_concurrent : 0, &t->scratch);
-    print_list(t, "requests", buf_cstr(&t->scratch));
+    print_list(t, LABEL_REQUESTS, buf_cstr(&t->scratch));
 }
 
 static void print_sums(struct printing *t, const struct run_outcome *outcome)
@@ -359,7 +359,7 @@ static void print_sums(struct printing *t, const struct run_outcome *outcome)
         buf_printf(t->out, " comparisons, %llu violations\n",
                    (unsigned long long)checks_violations(journal));
     }
-    buf_printf(t->out, "histories  %s\n", journal->histories);
+    buf_printf(t->out, LABEL_HISTORIES "  %s\n", journal->histories);
     print_concurrency(t);
     print_epochs(journal, t->out);
     buf_add_str(t->out, "ops        ");
@@ -520,7 +520,7 @@ static void print_omissions(struct printing *t)
     add_counted(&t->scratch, skipped, "skipped step or setting", "skipped steps or settings");
     if (t->scratch.len > 0) {
         buf_add_str(&t->scratch, "; --verbose lists them");
-        print_list(t, "unchecked", buf_cstr(&t->scratch));
+        print_list(t, LABEL_UNCHECKED, buf_cstr(&t->scratch));
     }
 }
 
@@ -558,7 +558,7 @@ static void print_notes(struct printing *t, const struct print_options *options,
         output_answer(journal->given, journal->failures.count > 0, t->out);
     }
     if (!journal->system->has_revisions && journal->member_count > 0) {
-        print_list(t, "histories", journal->histories); /* the main check of a store */
+        print_list(t, LABEL_HISTORIES, journal->histories); /* the main check of a store */
         print_concurrency(t);
     }
     print_futile_steps(t);

@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/json.h"
+#include "figures/labels.h"
 
 #define MORE_COLUMNS (sizeof("; 10 more") - 1)
 
@@ -139,7 +140,7 @@ void outcome_write_summary(const struct run_outcome *o, size_t columns, struct b
 
 static void write_outage(const struct run_outcome *o, struct buf *out)
 {
-    buf_add_str(out, "outage\t");
+    buf_add_str(out, LABEL_OUTAGE "\t");
     write_amount(o->outage_ns == NOT_MEASURED
                      ? "not measured for writes (`probe: {put: 100ms}` does)"
                      : "longest: @ without a write",
@@ -172,7 +173,7 @@ static void write_losses(const struct run_outcome *o, struct buf *out)
                   {o->lost_locks, "# lock~"},
                   {o->lost_leaderships, "# leadership~ of a client"},
                   {o->missed_events, "# event~ of a watcher"}};
-    buf_add_str(out, o->losses_are_least ? "lost\tat least " : "lost\t");
+    buf_add_str(out, o->losses_are_least ? LABEL_LOST "\tat least " : LABEL_LOST "\t");
     size_t start = out->len;
     for (size_t i = 0; i < sizeof(losses) / sizeof(losses[0]); i++) {
         if (losses[i].count != NOT_MEASURED) {
@@ -219,7 +220,7 @@ static void write_service(const struct run_outcome *o, struct buf *out)
 {
     const char *words = service_words(o);
     const char *sequel = recoveries[o->recovery].sequel;
-    buf_printf(out, "service\t%s", words != NULL ? words : sequel);
+    buf_printf(out, LABEL_SERVICE "\t%s", words != NULL ? words : sequel);
     if (o->voters_up < o->voters) {
         buf_printf(out, " (%zu of %zu voters up%s)", o->voters_up, o->voters,
                    words != NULL ? "" : " before that");

@@ -1,6 +1,7 @@
 /* Outcomes on pages: that of one run with its caveats, and those of all runs by scenario. Files of
  * earlier releases have no table `outcome`; their runs count as unknown. */
 #include "base/xml.h"
+#include "figures/labels.h"
 #include "impl.h"
 #include "rules/caveat.h"
 
@@ -46,7 +47,7 @@ static void add_caveat_kinds(struct report_file *file, int64_t run, struct buf *
         for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
             text = strcmp(text, caveat_name(kind)) == 0 ? caveat_words(kind) : text;
         }
-        buf_printf(lines, "caveat\t%s\n", text);
+        buf_printf(lines, LABEL_CAVEAT "\t%s\n", text);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "arrivals.h"
 #include "base/duration.h"
 #include "journal/call_fields.h"
+#include "journal/exit_output.h"
 
 #define TEXT_WIDTH 62
 #define ROW_INDENT 19 /* column in which the text of a row begins */
@@ -499,7 +500,7 @@ static void print_warm_up(struct printing *t)
 static void add_detail(const struct printing *t, const struct row *row, struct buf *out)
 {
     const char *detail = row->detail != NULL ? row->detail : "";
-    const char *stack = row->event == ROW_SAYS_EXIT ? strstr(detail, "\n  in ") : NULL;
+    const char *stack = row->event == ROW_SAYS_EXIT ? strstr(detail, LAST_WORDS_FRAME_LINE) : NULL;
     const struct failure *f = stack != NULL ? journal_worst_failure(t->journal) : NULL;
     if (f != NULL && !t->story && strstr(f->text, stack) != NULL) {
         buf_add(out, detail, (size_t)(stack - detail));

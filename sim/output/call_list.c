@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/json.h"
+#include "history/call_time.h"
 #include "journal/call_text.h"
 #include "pb/json_stream.h"
 
@@ -82,10 +83,7 @@ static void write_time(const struct run_calls *calls, int64_t time_ns, struct bu
 {
     struct buf text = {.mem = out->mem};
     if (time_ns != INT64_MAX) {
-        long long us = (time_ns - calls->zero_ns) / 1000;
-        buf_add_str(&text, us < 0 ? "-" : "");
-        us = us < 0 ? -us : us;
-        buf_printf(&text, "%lld.%06lld", us / 1000000, us % 1000000);
+        call_time_write(&text, time_ns - calls->zero_ns);
     }
     buf_printf(out, "%12s  ", buf_cstr(&text));
     buf_fini(&text);

@@ -1,9 +1,9 @@
 /* The checker's message on the failure page: the rule, the details, and the last lines that a
  * process printed. */
-#include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "failure.h"
+#include "history/call_time.h"
 #include "journal/exit_output.h"
 #include "rules/table.h"
 
@@ -42,8 +42,8 @@ bool page_lists_call(const struct page *p, struct slice text, uint32_t index)
     const int64_t times[] = {call->queued_ns, call->sent_ns};
     for (size_t i = 0; i < 2 && times[i] != INT64_MAX; i++) {
         struct buf time = {.mem = p->mem};
-        const long long us = journal_time(journal, times[i]) / US_NS;
-        buf_printf(&time, " %lld.%06lld", us / 1000000, us % 1000000);
+        buf_add_u8(&time, ' ');
+        call_time_write(&time, journal_time(journal, times[i]));
         for (struct slice rest = text; rest.len > 0;) {
             const struct slice line = slice_cut(&rest, '\n');
             if (text_find(line, buf_cstr(&time)) >= 0 &&

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/bisect.h"
 #include "base/sort.h"
+#include "history/call_time.h"
 
 struct history *history_new(struct mem *mem)
 {
@@ -116,12 +117,6 @@ void history_shift(struct history *h, int64_t by_ns)
     }
 }
 
-/* Appends a time in seconds, with microseconds. */
-static void write_ns(struct buf *out, int64_t ns)
-{
-    buf_printf(out, "%lld.%06lld", (long long)(ns / 1000000000), (long long)(ns / 1000 % 1000000));
-}
-
 static void write_slice(struct buf *out, struct slice s)
 {
     buf_printf(out, "%.*s", (int)(s.len < 64 ? s.len : 64), (const char *)s.ptr);
@@ -184,13 +179,13 @@ void history_write_op(struct buf *out, const struct history_op *op)
     buf_printf(out, "\n  %s  ", op->client);
     history_write_request(out, op);
     buf_add_str(out, "  called ");
-    write_ns(out, op->call_ns);
+    call_time_write(out, op->call_ns);
     if (op->outcome != HISTORY_OK) {
         buf_add_str(out, op->outcome == HISTORY_UNKNOWN ? "  unknown" : "  refused");
         return;
     }
     buf_add_str(out, "  ok ");
-    write_ns(out, op->return_ns);
+    call_time_write(out, op->return_ns);
     history_write_answer(out, op);
 }
 

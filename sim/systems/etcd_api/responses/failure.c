@@ -3,6 +3,7 @@
 #include "base/fmt.h"
 #include "deviation.h"
 #include "fields.h"
+#include "history/call_time.h"
 #include "responses/serialized_calls.h"
 #include "verifier.h"
 
@@ -19,10 +20,7 @@ bool responses_own(const char *fingerprint)
 
 static void add_time(const struct verifier *a, struct buf *out, int64_t time_ns)
 {
-    long long us = (time_ns - a->facts->zero_ns) / 1000;
-    buf_add_str(out, us < 0 ? "-" : "");
-    us = us < 0 ? -us : us;
-    buf_printf(out, "%lld.%06lld", us / 1000000, us % 1000000);
+    call_time_write(out, time_ns - a->facts->zero_ns);
 }
 
 const char *responses_name(const struct responses_facts *facts, uint64_t member,

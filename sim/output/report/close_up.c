@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
+#include "journal/trace_words.h"
 
 #define SUBJECTS_MAX 3 /* of the members and instances that are involved, without a culprit */
 
@@ -41,8 +42,9 @@ static const char rows_sql[] =
 
 /* etcd's log names members by their IDs, which the trace has at each first start. */
 static const char ids_sql[] =
-    "SELECT DISTINCT ltrim(substr(text, 8, 16), '0'), node FROM event WHERE run = ?1 AND "
-    "kind = 'boot' AND text GLOB 'member [0-9a-f]*' LIMIT 64";
+    "SELECT DISTINCT ltrim(substr(text, length('" TRACE_BOOT_WORDS "') + 1, 16), '0'), "
+    "node FROM event WHERE run = ?1 AND "
+    "kind = 'boot' AND text GLOB '" TRACE_BOOT_WORDS "[0-9a-f]*' LIMIT 64";
 
 struct member_name {
     const char *id;

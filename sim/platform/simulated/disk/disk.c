@@ -297,6 +297,7 @@ static void complete(struct engine_event *event)
         const char *path = req->path != NULL                              ? req->path
                            : req->handle != NULL && req->op != DISK_CLOSE ? req->handle->path
                                                                           : "";
+        /* The first word is a part of the format of results files: reports select by it. */
         engine_trace(disk->engine, req->node, "disk", "%s %s offset %llu length %llu: %s",
                      disk_op_name(req->op), path, (unsigned long long)req->offset,
                      (unsigned long long)req->len, status == 0 ? "ok" : err_text(status));

@@ -9,6 +9,8 @@ leader: n1
 vary: {large: [100000, 4000000], crash: [20s, 25s]}
 flags: {snapshot-catchup-entries: 1, large-snapshot-bytes: "${large}"}
 probe: {put: 500ms}
+# Some probes wait at n3 before the crash. Without this client, that time would count towards the outage.
+load: {name: writer, mix: {put: 1}, rate: 2/s open, endpoints: [n2]}
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 100000}}, times: 20}, via: n1}
   - {at: 2s, partition: {isolate: n3}, keep: clients, for: 5s}

@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "checkers/service/impl.h"
 #include "pb/rpc.pb-c.h"
+#include "scenario/command.h"
 
 #define ONE   "version: 1\nscenario: t\nmembers: [n1]\n"
 #define THREE "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
@@ -602,11 +603,13 @@ static void test_only_calls_without_the_library_need_no_repetition(void **state)
     play_changed(READING("random-gateway"), 5 * SEC_NS, fail_last_bare_read, "");
 }
 
-/* Gives the first step the command `believed`, and makes the second one look drawn. */
+/* Gives the first step the file `believed`, and makes the second one look drawn. */
 static void rename_backup(struct engine_event *event)
 {
-    struct step *steps = run_of(event)->journal->s->steps;
-    steps[0].action.ctl.text = believed;
+    const struct journal *journal = run_of(event)->journal;
+    struct step *steps = journal->s->steps;
+    steps[0].action.ctl.words[2].parts[0].text = believed;
+    assert_null(ctl_action_parse(&steps[0].action.ctl, journal->mem));
     steps[1].drawn = true;
 }
 
@@ -615,9 +618,9 @@ static void test_a_drawn_command_can_read_a_backup_that_was_saved(void **state)
     (void)state;
 #define BACKUP \
     ONE "until: 2s\ntimeline: [{at: 0s, ctl: snapshot save a.db}, {ctl: snapshot status b.db}]\n"
-    believed = "snapshot save b.db";
+    believed = "b.db";
     play_changed(BACKUP, SEC_NS, rename_backup, "client/command");
-    believed = "snapshot save c.db";
+    believed = "c.db";
     play_changed(BACKUP, SEC_NS, rename_backup, "");
 }
 

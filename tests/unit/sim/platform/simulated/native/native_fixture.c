@@ -1,6 +1,14 @@
 #include "native_fixture.h"
 
+#include <stdlib.h>
+
 #include "base/fmt.h"
+
+int64_t short_stuck_ns(void)
+{
+    const char *seconds = getenv("QUORATE_TEST_STUCK_SECONDS");
+    return seconds != NULL ? strtol(seconds, NULL, 10) * SEC_NS / 100 : 100 * MS_NS;
+}
 
 void fixture_init(struct fixture *f, struct setup setup)
 {

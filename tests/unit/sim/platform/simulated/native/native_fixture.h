@@ -49,6 +49,10 @@ struct node *start_guest(struct fixture *f, struct host *host, const char *comma
 void run_for(struct fixture *f, int64_t ns);
 void assert_printed(const struct node *node, const char *text);
 
+/* Returns a hundredth of the machine's default for `stuck_ns`. That default is longer in an
+ * emulated machine, where the time in which the host is busy counts as CPU time. */
+int64_t short_stuck_ns(void);
+
 struct outcome run_alone(struct setup setup, const char *command);
 /* Runs a line of the shell as an application, which has to print the text and to exit with 0. */
 void assert_line_prints(const char *line, const char *text);

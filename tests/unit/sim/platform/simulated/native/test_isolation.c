@@ -255,13 +255,13 @@ static void test_starved_process_is_not_stuck(void **state)
 {
     struct fixture f;
     (void)state;
-    fixture_init(&f, (struct setup){.options.stuck_ns = 100 * MS_NS});
+    fixture_init(&f, (struct setup){.options.stuck_ns = short_stuck_ns()});
     struct node *node = start_guest(&f, f.hosts[0], "sleep");
     run_for(&f, SEC_NS);
     stopped = real_child();
     assert_true(stopped > 0 && kill(stopped, SIGSTOP) == 0);
     assert_true(signal(SIGALRM, continue_stopped) != SIG_ERR);
-    ualarm(500000, 0);
+    alarm((unsigned)(2 * short_stuck_ns() / SEC_NS) + 1);
     run_for(&f, 20 * SEC_NS);
     assert_printed(node, "100 100\n");
     fixture_fini(&f);

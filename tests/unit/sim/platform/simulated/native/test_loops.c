@@ -71,11 +71,14 @@ static void test_cycle_that_nothing_ends_is_stuck(void **state)
 static void test_loop_that_only_counts_is_stuck(void **state)
 {
     (void)state;
-    struct outcome outcome = run_alone((struct setup){.options.stuck_ns = 200 * MS_NS}, "count");
+    const int64_t stuck_ns = 2 * short_stuck_ns();
+    char expected[128];
+    fmt(expected, sizeof(expected),
+        "a thread has computed for %lld ms without a system call or a clock, in count_until_flag",
+        (long long)(stuck_ns / MS_NS));
+    struct outcome outcome = run_alone((struct setup){.options.stuck_ns = stuck_ns}, "count");
     assert_int_equal(outcome.fault, NODE_STUCK);
-    assert_string_equal(outcome.fault_text,
-                        "a thread has computed for 200 ms without a system call "
-                        "or a clock, in count_until_flag");
+    assert_string_equal(outcome.fault_text, expected);
 }
 
 static void assert_points_vary_the_order(struct setup setup, const char *command)

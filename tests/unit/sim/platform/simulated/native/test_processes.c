@@ -156,7 +156,7 @@ static void test_limits_name_the_program_of_the_child(void **state)
     assert_int_equal(outcome.fault, NODE_UNSUPPORTED);
     assert_non_null(strstr(outcome.fault_text, "acct, in call_by_number of /"));
     struct setup impatient = application;
-    impatient.options.stuck_ns = 100 * MS_NS;
+    impatient.options.stuck_ns = short_stuck_ns();
     outcome = run_alone(impatient, "bash -c 'i=0; while ((++i)); do :; done' & wait");
     assert_int_equal(outcome.fault, NODE_STUCK);
     assert_non_null(strstr(outcome.fault_text, "/bash"));

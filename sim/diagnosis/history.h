@@ -10,8 +10,8 @@
 /* How close to an item the failure begins. */
 enum beginning {
     BEGINS_ELSEWHERE,
-    BEGINS_LATER,  /* the item ranks after the clues of the topic */
-    BEGINS_NEARBY, /* it ranks before them */
+    BEGINS_LATER,  /* the item merely precedes the failure, and ranks after the topic's clues */
+    BEGINS_NEARBY, /* it is a fault or a change that may be the cause, and ranks before them */
     BEGINS_HERE
 };
 

@@ -5,8 +5,8 @@
 #include "origin.h"
 #include "pb/rpc.pb-c.h"
 
-/* Returns a call that was sent at this time, or else the last call of a step before it; CALL_NONE:
- * there is none. */
+/* Returns a call that was sent at this time, or else the last call of a step that had begun by
+ * then, even if it still waited for its connection; CALL_NONE: there is none. */
 static uint32_t last_call(const struct history *h, int64_t time_ns)
 {
     const struct call_log *log = &h->journal->calls;
@@ -16,7 +16,7 @@ static uint32_t last_call(const struct history *h, int64_t time_ns)
         if (call->sent_ns == time_ns) {
             return i;
         }
-        if (call->sent_ns < time_ns && call->route->client->source == SOURCE_COMMAND) {
+        if (call->sent_ns != INT64_MAX && call->route->client->source == SOURCE_COMMAND) {
             found = i;
         }
     }
@@ -84,7 +84,7 @@ static bool add_first_call(struct history *h)
     if (step != NULL && step->time_ns >= sent_ns) {
         return false;
     }
-    if (sent_ns < from_ns && begins_at_action(h->scene)) {
+    if (sent_ns != from_ns && begins_at_action(h->scene)) {
         return false;
     }
     mark(item_of_call(h, index), sent_ns == from_ns ? BEGINS_HERE : BEGINS_LATER);
@@ -125,12 +125,22 @@ static bool compacts(const struct scene *scene, const struct call *call)
     return call->method == METHOD_COMPACT;
 }
 
-static bool raises_alarm(const struct scene *scene, const struct call *call)
+static bool is_alarm_call(const struct scene *scene, const struct call *call,
+                          Etcdserverpb__AlarmRequest__AlarmAction action)
 {
     const Etcdserverpb__AlarmRequest *request =
         call->method == METHOD_ALARM ? call_request(call, scene->mem) : NULL;
-    return request != NULL &&
-           request->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE;
+    return request != NULL && request->action == action;
+}
+
+static bool raises_alarm(const struct scene *scene, const struct call *call)
+{
+    return is_alarm_call(scene, call, ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE);
+}
+
+static bool clears_alarm(const struct scene *scene, const struct call *call)
+{
+    return is_alarm_call(scene, call, ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE);
 }
 
 /* Returns the last such call of the timeline that was sent by this time, and not refused. */
@@ -203,6 +213,23 @@ static void add_key_changes(struct history *h)
     }
 }
 
+/* A member raises the alarm NOSPACE by itself when it refuses a write. Returns the first such write
+ * since an alarm was last cleared before `refused`; CALL_NONE: there is none. */
+static uint32_t call_beyond_quota(const struct scene *scene, const struct call *refused)
+{
+    const struct call_log *log = &scene->journal->calls;
+    const uint32_t cleared = last_change(scene, refused->sent_ns, clears_alarm);
+    uint32_t first = CALL_NONE;
+    for (uint32_t i = cleared != CALL_NONE ? cleared : 0; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        if (call_has_error(call, ERR_ETCD_NO_SPACE, scene->mem) &&
+            (first == CALL_NONE || call->sent_ns < log->calls.items[first].sent_ns)) {
+            first = i;
+        }
+    }
+    return first;
+}
+
 /* Adds the last change of authentication, compaction or alarm before the first call of the interval
  * that is refused because of one. */
 static void add_refusal_cause(struct history *h)
@@ -221,8 +248,10 @@ static void add_refusal_cause(struct history *h)
             add_change(h, last_change(scene, call->end_ns, compacts));
             return;
         }
-        if (call->status == GRPC_DATA_LOSS || call_has_error(call, ERR_ETCD_NO_SPACE, scene->mem)) {
+        const bool lacks_space = call_has_error(call, ERR_ETCD_NO_SPACE, scene->mem);
+        if (lacks_space || call->status == GRPC_DATA_LOSS) {
             add_change(h, last_change(scene, call->end_ns, raises_alarm));
+            add_change(h, lacks_space ? call_beyond_quota(scene, call) : CALL_NONE);
             return;
         }
     }

@@ -50,6 +50,16 @@ class BuiltIn(Case):
                       "at: 1s, ctl: get a, expect: ok")
         self.assertIn(f"s in which requests failed with {NO_SPACE}", self.why())
 
+    def test_the_evidence_has_the_write_that_exceeds_the_quota(self):
+        for clients, limit in ("probe: {put: 200ms}", "at: end"), ("load: {rate: 20/s open}", "during: 4s .. 7s"):
+            with self.subTest(clients):
+                self.scenario(f"{THREE}flags: {{quota-backend-bytes: 200KiB}}\n{clients}\nuntil: 7s\nsettle: none\n"
+                              f"expect: [{{{limit}, longest-write-outage: <= 1s}}]",
+                              "at: 1s, calls: [{Put: {key: large, value: {text: x, bytes: 300000}}}]",
+                              "at: 3s, pause: n2, for: 10ms")
+                evidence = self.run_it(code=7).split("what led to it\n")[1].split("\n\n")[0]
+                self.assertRegex(evidence, r'1\.00\d +(op: Put|ctl-1 to n\d: Put {key: "large")')
+
     def test_an_event_is_shown_when_it_arrived(self):
         self.scenario("members: 1\nuntil: 3s", "at: 500ms, ctl: watch a", "at: 1s, ctl: put a one", "at: 2s, ctl: put a two")
         rows = re.split(r"\n +(?=\d\.\d{3}  )", self.run_it("--db", "r.db").split("\n\n")[1])
@@ -71,6 +81,7 @@ class Etcd(Case):
     ON = replay_case.ETCD
     test_first_fault = BuiltIn.test_the_evidence_has_the_fault_at_which_a_metric_begins
     test_full_quota = BuiltIn.test_an_outage_under_a_full_quota_names_the_error
+    test_large_write = BuiltIn.test_the_evidence_has_the_write_that_exceeds_the_quota
     test_event = BuiltIn.test_an_event_is_shown_when_it_arrived
 
 

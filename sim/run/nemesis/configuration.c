@@ -4,7 +4,8 @@
 #include "impl.h"
 
 #include "base/macros.h"
-#include "base/text.h"
+#include "scenario/command.h"
+#include "scenario/tree.h"
 #include "target/target.h"
 
 struct rng configuration_stream(const struct nemesis *nemesis, const char *name)
@@ -20,12 +21,41 @@ static bool is_picked(const struct nemesis *nemesis, const char *name, uint64_t 
     return rng_below(&rng, one_in) == 0;
 }
 
-/* True if nothing in the scenario has the peer URL of a member in its text. */
+/* True if a value in this part of the file has the placeholder ${MEMBER.peer}. */
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the tree
+static bool has_peer_placeholder(const struct tree *t)
+{
+    for (size_t i = 0; i < t->count; i++) {
+        if (has_peer_placeholder(t->items[i])) {
+            return true;
+        }
+    }
+    return t->kind == TREE_SCALAR && strstr(t->text, "${") != NULL &&
+           strstr(t->text, ".peer}") != NULL;
+}
+
+/* True if a start or a command has a flag that takes peer URLs. */
+static bool has_peer_flag(const struct scenario *s)
+{
+    static const char *const names[] = {"peer-urls", "listen-peer-urls",
+                                        "initial-advertise-peer-urls"};
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        for (size_t k = 0; k < COUNT(names); k++) {
+            if (flags_have(&a->flags, names[k]) || *ctl_action_value(&a->ctl, names[k]) != '\0') {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* True if nothing in the scenario depends on the peer URL of a member. */
 static bool has_free_peer_urls(const struct scenario *s)
 {
     bool is_free = s->tls == TLS_NOWHERE && s->dns.count == 0 && s->discovery == 0 &&
                    !s->data.given && s->nemesis[NEMESIS_MEMBERSHIP].mean_ns == 0 &&
-                   text_find(s->text, ".peer}") < 0 && text_find(s->text, "peer-urls") < 0;
+                   !has_peer_placeholder(s->root) && !has_peer_flag(s);
     for (size_t i = 0; i < s->member_count; i++) {
         is_free = is_free && s->members[i].dns_name == NULL;
     }

@@ -108,7 +108,7 @@ static const struct flag_draw draws[] = {
     {"experimental-lease-checkpoint-interval", "300ms 1s", .applies = is_operated_built_in},
 };
 
-static bool has_flag(const struct flag_list *flags, const char *name)
+bool flags_have(const struct flag_list *flags, const char *name)
 {
     for (size_t i = 0; i < flags->count; i++) {
         if (strcmp(flag_short_name(flags->items[i].name), flag_short_name(name)) == 0) {
@@ -120,9 +120,9 @@ static bool has_flag(const struct flag_list *flags, const char *name)
 
 bool swarm_has_flag(const struct scenario *s, const char *name)
 {
-    bool given = has_flag(&s->flags, name);
+    bool given = flags_have(&s->flags, name);
     for (size_t i = 0; i < s->member_count; i++) {
-        given = given || has_flag(&s->members[i].flags, name);
+        given = given || flags_have(&s->members[i].flags, name);
     }
     return given;
 }

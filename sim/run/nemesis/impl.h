@@ -293,6 +293,7 @@ void requests_add_newer(struct nemesis *nemesis);
 /* flags.c */
 /* True if the scenario has a value of this flag, for all members or for one. */
 bool swarm_has_flag(const struct scenario *s, const char *name);
+bool flags_have(const struct flag_list *flags, const char *name);
 /* Draws the flags that are still open. */
 void flags_draw(struct nemesis *nemesis);
 /* Sets a flag of all members, unless the scenario has a value for it. */

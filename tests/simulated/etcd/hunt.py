@@ -291,6 +291,13 @@ class Configurations(Case):
             self.assertIn(name, recorded)
         self.quorate("run", "recorded.yaml", ETCD)
 
+    def test_only_a_real_use_of_peer_urls_keeps_a_seed_from_changing_them(self):
+        for step, changes in (("ctl: put peer-urls 1} # not ${n1.peer", True), ("ctl: 'put a ${n1.peer}'", False),
+                              ("ctl: 'member update ${n1.id} --peer-urls http://10.0.0.1:2380'", False)):
+            file = self.scenario(f"configuration: random\navoid: [repeated-urls, unix-socket]\ntimeline:\n- {{{step}}}")
+            self.quorate("record", file, ETCD, "--seed=2", "-o", "recorded.yaml")
+            self.assertEqual(bool(re.search("tls:|dns:", pathlib.Path("recorded.yaml").read_text())), changes, step)
+
     def test_a_campaign_stores_the_configuration_of_each_passing_run(self):
         file = self.scenario("configuration: random\navoid: [repeated-urls, unix-socket]\ntimeline: [{ctl: put a 1}]")
         self.quorate("campaign", file, ETCD, "--seeds=1..2", "--db=r.db")

@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "ctl/line.h"
 #include "impl.h"
 #include "scenario/command.h"
 
@@ -202,9 +203,12 @@ static bool names_address(const struct ctl_action *ctl)
 {
     static const char *const flags[] = {"endpoints", "peer-urls", "initial-advertise-peer-urls",
                                         "initial-cluster"};
-    for (size_t i = 0; i < COUNT(flags); i++) {
-        if (strstr(ctl_action_value(ctl, flags[i]), SUBNET) != NULL) {
-            return true;
+    for (size_t i = 0; ctl->line != NULL && i < ctl->line->flag_count; i++) {
+        const struct ctl_flag *given = &ctl->line->flags[i];
+        for (size_t k = 0; k < COUNT(flags); k++) {
+            if (slice_eq_str(given->name, flags[k]) && strstr(given->value, SUBNET) != NULL) {
+                return true;
+            }
         }
     }
     return ctl_action_is(ctl, "make-mirror", NULL) &&

@@ -344,6 +344,19 @@ static void test_members_keep_an_address_that_a_command_names(void **state)
     teardown(&f);
 }
 
+static void test_each_use_of_a_repeated_flag_keeps_its_address(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 3s\ntimeline:\n"
+              "  - {at: 1s, ctl: \"get a --endpoints=10.0.0.3:2379 --endpoints=${n3.client}\", "
+              "expect: {error: refused}}\n");
+    struct shrink shrink = shrink_failing(&f, 1);
+    assert_int_equal(shrink.now.members, 1);
+    assert_non_null(strstr(buf_cstr(&shrink.text), "peer: \"10.0.0.3:2380\""));
+    teardown(&f);
+}
+
 static void test_a_missed_limit_keeps_the_members(void **state)
 {
     struct fixture f;
@@ -389,6 +402,7 @@ int main(void)
         cmocka_unit_test(test_a_trial_stops_at_its_own_failure_only),
         cmocka_unit_test(test_blame_names_the_cause),
         cmocka_unit_test(test_members_keep_an_address_that_a_command_names),
+        cmocka_unit_test(test_each_use_of_a_repeated_flag_keeps_its_address),
         cmocka_unit_test(test_a_missed_limit_keeps_the_members),
         cmocka_unit_test(test_blame_does_not_try_a_step_that_another_one_needs),
     };

@@ -4,6 +4,8 @@
  * A label is right of its mark, or left of it near the figure's right edge. A mark is placed in the
  * first row with enough space. After the last row, marks are drawn without labels and counted. */
 #include "base/assert.h"
+#include "base/macros.h"
+#include "ctl/line.h"
 #include "impl.h"
 #include "legacy_results.h"
 
@@ -135,19 +137,43 @@ void marks_faults(const struct report *r, struct marks *out)
     }
 }
 
-/* Shortens a command line for its label: leaves out URLs, and flags with a reference to URLs, such
- * as --peer-urls=${...}. */
-static const char *short_command(struct mem *mem, const char *line)
+/* True if this word is the name or the value of a flag that takes URLs. */
+static bool is_of_urls(const struct ctl_line *line, size_t word)
 {
-    struct buf out;
+    static const char *const names[] = {"endpoints", "peer-urls", "initial-advertise-peer-urls",
+                                        "initial-cluster"};
+    for (size_t i = 0; i < line->flag_count; i++) {
+        const struct ctl_flag *flag = &line->flags[i];
+        for (size_t k = 0; k < COUNT(names); k++) {
+            if (slice_eq_str(flag->name, names[k]) &&
+                (flag->word == word || flag->value_word == word)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Shortens a command line for its label: leaves out the flags that take URLs. A results file has
+ * only the text of the line. */
+static const char *short_command(struct mem *mem, const char *text)
+{
+    struct buf out = {.mem = mem};
+    struct buf error = {.mem = mem};
+    ARRAY(const char *) words = {0};
+    struct ctl_line line;
     size_t len = 0;
-    buf_init(&out, mem);
-    for (const char *at = line + strspn(line, " \n\t"); *at != '\0';
+    for (const char *at = text + strspn(text, " \n\t"); *at != '\0';
          at += len + strspn(at + len, " \n\t")) {
         len = strcspn(at, " \n\t");
-        const char *word = mem_strdup(mem, at, len);
-        if (strstr(word, "://") == NULL && strstr(word, "-urls=${") == NULL) {
-            buf_printf(&out, "%s%s", out.len > 0 ? " " : "", word);
+        *ARRAY_PUSH(mem, words) = mem_strdup(mem, at, len);
+    }
+    /* The flags of a refused line are found too. */
+    const int err = ctl_line_read(words.items, words.count, &line, &error);
+    (void)err;
+    for (size_t i = 0; i < words.count; i++) {
+        if (!is_of_urls(&line, i)) {
+            buf_printf(&out, "%s%s", out.len > 0 ? " " : "", words.items[i]);
         }
     }
     return buf_cstr(&out);

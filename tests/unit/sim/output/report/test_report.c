@@ -132,7 +132,7 @@ static void write_tale(struct fixture *f, const char *id)
     available(f, "predicted", 6 * SEC_NS, 10 * SEC_NS, "may");
     available(f, "observed", 0, 2 * SEC_NS, "served");
     available(f, "observed", 2 * SEC_NS, 10 * SEC_NS, "failed");
-    command(f, "member add n10 --peer-urls=http://10.0.0.1:2380", 2 * SEC_NS, 2 * SEC_NS + 1, "ok");
+    command(f, "member add n10 --peer-urls http://10.0.0.1:2380", 2 * SEC_NS, 2 * SEC_NS + 1, "ok");
     command(f, "put color red", 3 * SEC_NS, 8 * SEC_NS, "unknown");
     end(f, id, "pass", "");
 }

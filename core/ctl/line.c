@@ -70,6 +70,7 @@ static void read_words(struct ctl_line *line, const char *const *words, size_t c
             continue;
         }
         if (separated || words[i][0] != '-' || words[i][1] == '\0') {
+            /* An unknown command is not in `named`, but line->name points to its word. */
             const bool is_first = line->argument == NULL && words[i] != line->name;
             line->argument = is_first ? words[i] : line->argument;
         } else if (strcmp(words[i], "--") == 0) {

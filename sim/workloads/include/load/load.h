@@ -91,7 +91,7 @@ struct load_exchange {
     int64_t took_ns;      /* HEALTH */
     const char *kind;     /* REQUEST: one word, for fingerprints */
     /* RESPONSE. Neither is set where an oversized request leaves the result to timing. */
-    int status;     /* 0: none, or one of gRPC */
+    int status;     /* of HTTP; 0 if the response is missing, or is one of gRPC */
     bool is_silent; /* the member has neither responded nor closed the connection */
 };
 

@@ -105,7 +105,7 @@ class Player(run_session.Player):
 
     @staticmethod
     def ask(method, port, path, form):
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20 + cluster.SLACK)
         kind = {"Content-Type": "application/x-www-form-urlencoded"} if form else {}
         connection.request(method, path, form, kind)
         answer = connection.getresponse()

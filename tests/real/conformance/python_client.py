@@ -168,7 +168,7 @@ def through_proxies():
         for port in cluster.free_ports(2):
             proxies.start(f"proxy{port}", ["grpc-proxy", "start", "--endpoints", members, "--listen-addr", f"127.0.0.1:{port}"])
             proxies.healthy(port)
-            clients.append(etcd3.client(port=port, timeout=20))
+            clients.append(etcd3.client(port=port, timeout=20 + cluster.SLACK))
         for part in (keys, transactions, watches, locks):
             part(*clients)
             print(part.__name__, "as with etcd")
@@ -176,7 +176,7 @@ def through_proxies():
 
 def main():
     with cluster.Cluster(sys.argv[1], version=None) as machine:
-        one, two = (etcd3.client(port=port, timeout=20) for port in machine.start_three(cluster.STABLE_LEADER)[:2])
+        one, two = (etcd3.client(port=port, timeout=20 + cluster.SLACK) for port in machine.start_three(cluster.STABLE_LEADER)[:2])
         try:
             for part in (keys, transactions, watches, leases, locks):
                 part(one, two)

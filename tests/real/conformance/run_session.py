@@ -140,7 +140,7 @@ class Player:
             self.machine.healthy(other)
 
     def await_port(self, port, member):
-        for _ in range(400):
+        for _ in range(20 * (20 + cluster.SLACK)):
             if not self.machine.goes_on(member):
                 return
             with socket.socket() as probe:
@@ -284,7 +284,7 @@ class Player:
         if reason is not None:
             self.skipped.append(f"{self.name}.txt:{step.line}: {step.text[:70]}: {reason}")
             return
-        text = self.names.to_here(sessions.with_slack(step))
+        text = self.names.to_here(sessions.with_slack(step, self.name))
         began = time.monotonic()
         if text.startswith("curl "):
             out, err, status, seconds = self.curl(text)

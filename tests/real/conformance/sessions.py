@@ -298,9 +298,10 @@ def race(step, transcript):
     return None
 
 
-def with_slack(step):
-    """Returns the command. On real clocks it gets a longer timeout if the recorded one ended well before the default of 5 s."""
-    if cluster.IS_SIMULATED or step.elapsed > 4 or "timeout" in step.text.lower():
+def with_slack(step, transcript):
+    """Returns the command. On real clocks it gets a longer timeout if the recorded one ended well before the default of 5 s.
+    Transcripts 07 and 07b keep that default, because they test that a client leaves a dead endpoint in time."""
+    if cluster.IS_SIMULATED or transcript.startswith("07") or step.elapsed > 4 or "timeout" in step.text.lower():
         return step.text
     return re.sub(r"\betcdctl(?= --endpoints)", f"etcdctl --command-timeout={cluster.SLACK}s", step.text)
 

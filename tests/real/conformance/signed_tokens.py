@@ -60,7 +60,7 @@ class Member:
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v3/{path}", json.dumps(body).encode(),
                                          {"Authorization": token} if token else {})
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
+            with urllib.request.urlopen(request, timeout=20 + cluster.SLACK) as answer:
                 text = answer.read()
         except urllib.error.HTTPError as error:
             text = error.read()

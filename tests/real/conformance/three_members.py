@@ -106,7 +106,7 @@ class Load:
                 else:
                     self.unknown += 1
 
-    def goes_on(self, when, count=10, limit=30):
+    def goes_on(self, when, count=10, limit=30 + cluster.SLACK):
         """Waits for more acknowledged puts, so that members are killed only while the cluster works."""
         target = len(self.acknowledged) + count
         end = time.monotonic() + limit

@@ -6,12 +6,12 @@ UNDECIDED = 6
 
 
 def assert_fails(case, verdict, fingerprint, *words):
-    """Runs `quorate`, which has to report this verdict and a fingerprint that begins so, and returns its output.
+    """Runs `quorate`, which has to report this verdict and this fingerprint, and returns its output.
     A run that was starved of CPU is undecided, and has to name the same failure as the one that it doubts."""
     said = case.quorate(*words, code=EXIT_CODES[verdict], or_code=UNDECIDED)
     if "fingerprint: machine/starved" in said:
-        case.assertRegex(said, rf"in doubt: {verdict},\s+{re.escape(fingerprint)}")
+        case.assertRegex(said, rf"in doubt: {verdict},\s+{re.escape(fingerprint)}(?!\S)")
     else:
         case.assertIn(f"verdict: {verdict}", said)
-        case.assertIn(f"fingerprint: {fingerprint}", said)
+        case.assertRegex(said, rf"fingerprint: {re.escape(fingerprint)}(?!\S)")
     return said

@@ -224,7 +224,7 @@ class Faults(Case):
         self.quorate("run", file, "--on", "etcd", "--flag", "election-timeout=100", "--flag", "heartbeat-interval=10",
                      "--db", "r.db", code=1)
         self.assertRegex(self.quorate("record", "--db", "r.db", "-o", "all.yaml"), "[123] of 3 runs")
-        said = self.quorate("shrink", "all.yaml", "--on", "etcd", "--seeds", "1", "--time", "20s", "--json")
+        said = self.quorate("shrink", "all.yaml", "--on", "etcd", "--seeds", "1", "--time", "2m", "--json")
         shrunk = json.loads(said)
         # How many steps are left depends on the timing of each trial; tests/simulated/etcd has the exact number.
         self.assertEqual(shrunk["fingerprint"], "watch/progress", said)

@@ -46,7 +46,7 @@ class Clients(Case):
         careless.chmod(0o755)
         file = self.scenario(f"ctl: put a 0 {PATIENT}", "expire-certificate: clients", "after: 100ms, ctl: put a 1",
                              "after: 1s", members=1)
-        said = assert_fails(self, "unsafe", "oracle/cannot", "run", file, "--on", f"quorated={careless}")
+        said = assert_fails(self, "unsafe", "oracle/cannot/writes", "run", file, "--on", f"quorated={careless}")
         self.assertIn("acknowledged although the cluster had no quorum or no leader", said)
         self.quorate("run", file, "--on", "quorated")
 

@@ -169,7 +169,7 @@ class Searches(Case):
         said = self.quorate("run", file, *ON, "--program", f"new={OTHER}", code=5)
         again = shlex.split(re.search(r"^again: +quorate (.*)", said, re.M)[1])
         self.assertEqual(trace_hash(self.quorate(*again, code=5)), trace_hash(said))
-        self.quorate("shrink", "--db", "quorate-failures/own-1.db", "-o", "small.yaml", "--seeds", "1", "--time", "20m", "--jobs", "1")
+        self.quorate("shrink", "--db", "quorate-failures/own-1.db", "-o", "small.yaml", "--seeds", "1", "--cpu-time", "20m", "--jobs", "1")
         self.assertIn("program: new", (self.dir / "small.yaml").read_text())
 
 

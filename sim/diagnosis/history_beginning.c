@@ -4,6 +4,7 @@
 #include "journal/call_parts.h"
 #include "origin.h"
 #include "pb/rpc.pb-c.h"
+#include "scenario/command.h"
 
 /* Returns a call that was sent at this time, or else the last call of a step that had begun by
  * then, even if it still waited for its connection; CALL_NONE: there is none. */
@@ -91,8 +92,37 @@ static bool add_first_call(struct history *h)
     return sent_ns == from_ns;
 }
 
+/* True if a branch that the transaction has taken writes a key of the scene. */
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the nested transactions
+static bool branch_writes_key(const struct scene *scene, const Etcdserverpb__TxnRequest *request,
+                              const Etcdserverpb__TxnResponse *response)
+{
+    Etcdserverpb__RequestOp *const *ops = response->succeeded ? request->success : request->failure;
+    const size_t count = response->succeeded ? request->n_success : request->n_failure;
+    for (size_t i = 0; i < count; i++) {
+        const bool is_nested =
+            ops[i]->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_TXN &&
+            i < response->n_responses &&
+            response->responses[i]->response_case ==
+                ETCDSERVERPB__RESPONSE_OP__RESPONSE_RESPONSE_TXN;
+        if (is_nested ? branch_writes_key(scene, ops[i]->request_txn,
+                                          response->responses[i]->response_txn)
+                      : (message_concerns(&ops[i]->base, &scene->subjects) & CONCERNS_WRITE) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool writes_key(const struct scene *scene, const struct call *call)
 {
+    if (call->method == METHOD_TXN) {
+        const Etcdserverpb__TxnRequest *request = call_request(call, scene->mem);
+        const Etcdserverpb__TxnResponse *response = call_response(call, scene->mem);
+        if (request != NULL && response != NULL) {
+            return branch_writes_key(scene, request, response);
+        }
+    }
     return (call_concerns(&scene->journal->calls, call, &scene->subjects, scene->mem) &
             CONCERNS_WRITE) != 0;
 }
@@ -104,6 +134,12 @@ static bool changes_members(const struct scene *scene, const struct call *call)
     }
     return call->method == METHOD_MEMBER_ADD || call->method == METHOD_MEMBER_REMOVE ||
            call->method == METHOD_MEMBER_PROMOTE;
+}
+
+static bool moves_leader(const struct scene *scene, const struct call *call)
+{
+    (void)scene;
+    return call->method == METHOD_MOVE_LEADER;
 }
 
 static bool revokes_lease(const struct scene *scene, const struct call *call)
@@ -200,9 +236,8 @@ static void add_quorum_loss(struct history *h)
 }
 
 /* Adds the last write of the scene's key, and the revocation of the lease that it has attached. */
-static void add_key_changes(struct history *h)
+static void add_key_changes(struct history *h, struct scene scene)
 {
-    struct scene scene = *h->scene;
     const uint32_t index = last_change(&scene, scene.origin.to_ns, writes_key);
     add_change(h, index);
     if (index != CALL_NONE && h->journal->calls.calls.items[index].method == METHOD_PUT) {
@@ -230,6 +265,24 @@ static uint32_t call_beyond_quota(const struct scene *scene, const struct call *
     return first;
 }
 
+/* Returns the first call of the series that `refused` ends: those of its client, with its status.
+ */
+static const struct call *first_refusal(const struct call_log *log, const struct call *refused)
+{
+    const struct call *first = refused;
+    for (size_t i = (size_t)(refused - log->calls.items); i-- > 0;) {
+        const struct call *call = &log->calls.items[i];
+        if (call->route->client != refused->route->client || call->method == METHOD_AUTHENTICATE) {
+            continue;
+        }
+        if (call->end != CALL_END_ERROR || call->status != refused->status) {
+            break;
+        }
+        first = call;
+    }
+    return first;
+}
+
 /* Adds the last change of authentication, compaction or alarm before the first call of the interval
  * that is refused because of one. */
 static void add_refusal_cause(struct history *h)
@@ -241,6 +294,8 @@ static void add_refusal_cause(struct history *h)
             continue;
         }
         if (history_is_denied(h, call) || call_has_error(call, ERR_ETCD_AUTH_FAILED, scene->mem)) {
+            const struct call *first = first_refusal(&h->journal->calls, call);
+            add_change(h, last_change(scene, first->end_ns, changes_access));
             add_change(h, last_change(scene, call->end_ns, changes_access));
             return;
         }
@@ -262,9 +317,15 @@ static void add_lasting_changes(struct history *h)
 {
     const struct scene *scene = h->scene;
     if (scene->f->row == rule_at(RULE_EXPECT_KEY)) {
-        add_key_changes(h);
+        add_key_changes(h, *scene);
+    } else if (scene->f->command != NULL && scene->f->command_error == NULL &&
+               ctl_action_is(scene->f->command, "get", NULL)) {
+        struct scene of_key = *scene;
+        subjects_add_key(&of_key.subjects, slice_str(ctl_action_argument(scene->f->command)));
+        add_key_changes(h, of_key);
     } else if (scene->f->row == rule_at(RULE_EXPECT_END)) {
         add_change(h, last_change(scene, scene->origin.to_ns, changes_members));
+        add_change(h, last_change(scene, scene->origin.to_ns, moves_leader));
     }
     add_quorum_loss(h);
     add_refusal_cause(h);

@@ -124,6 +124,25 @@ class Variants(Case):
         self.assertTrue(self.query("SELECT * FROM evidence WHERE text LIKE 'step: crash%' AND "
                                    "from_ns = (SELECT min(from_ns) FROM fault WHERE kind = 'crash')"))
 
+    def test_the_evidence_has_the_old_call_whose_effect_fails_an_expectation(self):
+        others = [f"ctl: put other-{number} 1" for number in range(15)]
+        root = "--user root:x"
+        for head, steps, shown in [
+                ("expect: [{at: end, keys: {a: '1'}}]",
+                 ["ctl: put a 1", "calls: {Txn: {success: [{request_txn: {success: [{request_delete_range: {key: a}}]}}]}}",
+                  "calls: {Txn: {compare: [{key: a, target: VERSION, result: GREATER, version: 5}], "
+                  "success: [{request_put: {key: a, value: '1'}}]}}", *others], "request_txn"),
+                ("expect: [{at: end, leader: n1}]", ["transfer: n2", *others], "MoveLeader"),
+                ("", ["ctl: put a 1", "ctl: put a 2", *others, "ctl: get a --print-value-only, expect: {stdout: '1'}"],
+                 'Put {key: "a"'),
+                ("load: {rate: 10/s, user: 'u:x'}\nexpect: [{during: 4s .. end, served: 100%}]",
+                 ["ctl: user add root:x", "ctl: user grant-role root root", "ctl: user add u:x", "ctl: user grant-role u root",
+                  "ctl: auth enable", f"at: 2s, ctl: user revoke-role u root {root}", f"at: 3s, ctl: role add r {root}"],
+                 "UserRevokeRole")]:
+            with self.subTest(shown):
+                self.scenario(f"{THREE}until: 5s\nsettle: none\n{head}", *steps)
+                self.assertIn(shown, self.run_it(code=7).split("what led to it\n")[1].split("\n\n")[0])
+
     def test_an_outage_by_another_refusal_names_the_error(self):
         alarm = "at: 1s, calls: [{Alarm: {action: ACTIVATE, memberID: 1, alarm: %s}}]"
         auth = "at: 0s, ctl: user add root:x", "ctl: user grant-role root root", "ctl: auth enable"

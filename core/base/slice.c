@@ -18,6 +18,12 @@ bool slice_starts_with(struct slice s, const char *prefix)
     return n == 0 || (s.len >= n && memcmp(s.ptr, prefix, n) == 0);
 }
 
+bool slice_ends_with(struct slice s, const char *suffix)
+{
+    size_t n = strlen(suffix);
+    return n == 0 || (s.len >= n && memcmp(s.ptr + s.len - n, suffix, n) == 0);
+}
+
 ptrdiff_t slice_find(struct slice s, uint8_t c)
 {
     const uint8_t *p = s.len > 0 ? memchr(s.ptr, c, s.len) : NULL;

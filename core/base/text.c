@@ -1,8 +1,71 @@
 #include "base/text.h"
 
+#include "base/fmt.h"
 #include "base/xml.h"
 
 #define NO_BREAK_SPACE "\xC2\xA0"
+/* A longer text is formatted twice: once to measure it. */
+#define SHORT_TEXT_BYTES 256
+
+char *text_printf(struct mem *mem, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    char *text = text_vprintf(mem, format, args);
+    va_end(args);
+    return text;
+}
+
+char *text_vprintf(struct mem *mem, const char *format, va_list args)
+{
+    char first[SHORT_TEXT_BYTES];
+    va_list again;
+    va_copy(again, args);
+    const size_t size = fmt_v(first, sizeof(first), format, args) + 1;
+    char *text = mem_alloc(mem, size);
+    if (size <= sizeof(first)) {
+        memcpy(text, first, size);
+    } else {
+        fmt_v(text, size, format, again);
+    }
+    va_end(again);
+    return text;
+}
+
+char *text_copy(struct mem *mem, const char *text)
+{
+    return mem_strdup(mem, text, strlen(text));
+}
+
+char *text_copy_slice(struct mem *mem, struct slice text)
+{
+    return mem_strdup(mem, (const char *)text.ptr, text.len);
+}
+
+const char *text_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+const char *text_comma(size_t earlier)
+{
+    return earlier > 0 ? ", " : "";
+}
+
+bool text_ends_with(const char *text, const char *end)
+{
+    return slice_ends_with(slice_str(text), end);
+}
+
+bool text_is_among(const char *text, const char *const *texts, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(text, texts[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 struct slice text_line(struct slice *rest)
 {

@@ -46,6 +46,7 @@ static inline struct slice slice_from(struct slice s, size_t from)
 }
 
 bool slice_starts_with(struct slice s, const char *prefix);
+bool slice_ends_with(struct slice s, const char *suffix);
 /* Returns the position of the first byte c, or -1. */
 ptrdiff_t slice_find(struct slice s, uint8_t c);
 /* Returns the text before the first separator, and removes it and the separator from *rest. Without

@@ -4,6 +4,24 @@
 
 #include "base/slice.h"
 
+/* These return a new text of exactly the size that it needs, which belongs to `mem`. base/fmt.h has
+ * the supported formats. */
+char *text_printf(struct mem *mem, const char *format, ...)
+    __attribute__((format(printf, 2, 3), returns_nonnull));
+char *text_vprintf(struct mem *mem, const char *format, va_list args)
+    __attribute__((format(printf, 2, 0), returns_nonnull));
+char *text_copy(struct mem *mem, const char *text) __attribute__((returns_nonnull));
+char *text_copy_slice(struct mem *mem, struct slice text) __attribute__((returns_nonnull));
+
+/* Returns the ending of a regular noun after this number: "" or "s". */
+const char *text_plural(uint64_t count);
+/* Returns what stands before an item of a list: ", ", or "" if `earlier` is 0. That is the number
+ * of items or bytes that the list already has. */
+const char *text_comma(size_t earlier);
+
+bool text_ends_with(const char *text, const char *end);
+bool text_is_among(const char *text, const char *const *texts, size_t count);
+
 /* Returns the next line without its end (LF, CR LF or CR), and removes it from *rest. */
 struct slice text_line(struct slice *rest);
 /* Returns the text without blanks around it: spaces, tabs, line ends and no-break spaces. */

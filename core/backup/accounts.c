@@ -1,5 +1,6 @@
 #include "accounts.h"
 
+#include "base/text.h"
 #include "pb/auth.pb-c.h"
 #include "pb/pb.h"
 
@@ -15,7 +16,7 @@ void accounts_put_user(struct mem *mem, const struct auth_user *user, struct buf
     message.options = &options;
     message.roles = mem_zalloc(mem, user->role_count + 1, sizeof(*message.roles));
     for (size_t i = 0; i < user->role_count; i++) {
-        message.roles[i] = mem_strdup(mem, (const char *)user->roles[i].ptr, user->roles[i].len);
+        message.roles[i] = text_copy_slice(mem, user->roles[i]);
     }
     message.n_roles = user->role_count;
     pb_pack(&message.base, out);

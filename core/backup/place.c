@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/probe.h"
+#include "base/text.h"
 
 static char *join(struct env *env, struct slice a, const char *b)
 {
@@ -9,7 +10,7 @@ static char *join(struct env *env, struct slice a, const char *b)
     buf_init(&text, env->mem);
     buf_add_slice(&text, a);
     buf_add_str(&text, b);
-    char *copy = mem_strdup(env->mem, (const char *)text.ptr, text.len);
+    char *copy = text_copy_slice(env->mem, buf_slice(&text));
     buf_fini(&text);
     return copy;
 }

@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "names/names.h"
 #include "place.h"
@@ -290,7 +291,7 @@ static void looked(struct backup_place *place, int err)
 
 static char *copy_urls(struct env *env, struct slice text)
 {
-    char *copy = mem_strdup(env->mem, (const char *)text.ptr, text.len);
+    char *copy = text_copy_slice(env->mem, text);
     url_lower_schemes(copy);
     return copy;
 }

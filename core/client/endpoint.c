@@ -1,6 +1,7 @@
 /* Endpoints: connects to them and waits between attempts. balancer.c chooses one for each call. */
 #include "base/assert.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "client/policy.h"
 #include "private.h"
 
@@ -210,7 +211,7 @@ int client_new(struct env *env, const struct client_config *config, struct clien
         struct endpoint *endpoint = &client->endpoints[i];
         struct slice name = config->endpoints[i];
         endpoint->client = client;
-        endpoint->name = mem_strdup(env->mem, (const char *)name.ptr, name.len);
+        endpoint->name = text_copy_slice(env->mem, name);
         endpoint->valid = find_address(name, &endpoint->url);
         if (has_scheme(name, "https://") && client->tls == NULL) {
             /* An endpoint with https:// is never contacted without TLS, because the user expects

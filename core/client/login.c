@@ -3,6 +3,7 @@
  * long time. Other calls wait meanwhile. */
 #include "client/login.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "pb/rpc.pb-c.h"
 #include "private.h"
 
@@ -14,8 +15,8 @@ void login_init(struct client *client, const struct client_config *config)
         *config->password == '\0') {
         return; /* as in etcd's client, a login needs a user and a password */
     }
-    login->user = mem_strdup(client->mem, config->user, strlen(config->user));
-    login->password = mem_strdup(client->mem, config->password, strlen(config->password));
+    login->user = text_copy(client->mem, config->user);
+    login->password = text_copy(client->mem, config->password);
     login->timeout_ns = config->login_timeout_ns;
 }
 

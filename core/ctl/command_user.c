@@ -1,4 +1,5 @@
 /* The commands `user add`, `delete`, `get`, `list`, `passwd`, `grant-role` and `revoke-role`. */
+#include "base/text.h"
 #include "private.h"
 
 /* Checks the number of arguments. Returns false after ending the program if it is wrong. */
@@ -81,7 +82,7 @@ static void add(struct ctl *ctl)
 {
     Etcdserverpb__AuthUserAddRequest request;
     Authpb__UserAddOptions options;
-    char *name = mem_strdup(ctl->mem, (const char *)ctl->name.ptr, ctl->name.len);
+    char *name = text_copy_slice(ctl->mem, ctl->name);
     etcdserverpb__auth_user_add_request__init(&request);
     authpb__user_add_options__init(&options);
     options.no_password = flag_bool(&ctl->flags, F_NO_PASSWORD);

@@ -2,6 +2,7 @@
  * event it may run a command. */
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "client/watcher.h"
 #include "private.h"
 #include "text.h"
@@ -238,7 +239,7 @@ static void add_item(struct shown *shown, const Etcdserverpb__WatchResponse *res
         buf_fini(&bytes);
     }
     if (error.ptr != NULL) {
-        item->error = mem_strdup(mem, (const char *)error.ptr, error.len);
+        item->error = text_copy_slice(mem, error);
     }
     list_push_back(&shown->items, &item->link);
     shown->item_count++;

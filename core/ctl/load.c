@@ -1,6 +1,7 @@
 #include "load.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 /* If puts are late because all clients were busy, they are made up for later, but at most those of
  * this time. */
@@ -49,8 +50,7 @@ static void count_error(struct load *load, struct slice text)
             return;
         }
     }
-    *ARRAY_PUSH(mem, load->errors) =
-        (struct load_error){mem_strdup(mem, (const char *)text.ptr, text.len), 1};
+    *ARRAY_PUSH(mem, load->errors) = (struct load_error){text_copy_slice(mem, text), 1};
 }
 
 static void answered(struct client_call *call);

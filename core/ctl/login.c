@@ -1,9 +1,10 @@
 /* Reads the flags --user and --password, with etcdctl's rules. */
+#include "base/text.h"
 #include "private.h"
 
 static void typed(struct ctl *ctl, const char *line)
 {
-    ctl->password = mem_strdup(ctl->mem, line, strlen(line));
+    ctl->password = text_copy(ctl->mem, line);
     ctl_discover(ctl);
 }
 
@@ -23,6 +24,6 @@ void ctl_login(struct ctl *ctl)
         password = user + colon + 1;
     }
     ctl->user = mem_strdup(ctl->mem, user, name.len);
-    ctl->password = mem_strdup(ctl->mem, password, strlen(password));
+    ctl->password = text_copy(ctl->mem, password);
     ctl_discover(ctl);
 }

@@ -2,6 +2,7 @@
  * print_fields.c, tables in print_table.c; `protobuf` is the encoded answer itself. */
 #include "backup/files.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "pb/json.h"
 #include "private.h"
 #include "text.h"
@@ -273,7 +274,7 @@ static void print_rows(struct ctl *ctl, const struct buf *cells, size_t rows, si
     struct buf out;
     buf_init(&out, ctl->mem);
     for (size_t i = columns; i < rows * columns; i++) {
-        buf_add_str(&out, i % columns > 0 ? ", " : "");
+        buf_add_str(&out, text_comma(i % columns));
         buf_add_slice(&out, buf_slice(&cells[i]));
         buf_add_str(&out, i % columns == columns - 1 ? "\n" : "");
     }

@@ -1,6 +1,7 @@
 /* Compares URLs whose hosts are written in different ways: a name and its address, or two names of
  * one host. */
 #include "hosts.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "list.h"
 
@@ -47,7 +48,7 @@ void membership_hosts_add(struct membership_hosts *hosts, const struct member_ur
         }
         hosts->at = mem_resize(hosts->mem, hosts->at, (hosts->count + 1) * sizeof(*hosts->at));
         hosts->at[hosts->count++] =
-            (struct membership_host){.name = mem_strdup(hosts->mem, url.host, strlen(url.host))};
+            (struct membership_host){.name = text_copy(hosts->mem, url.host)};
     }
 }
 

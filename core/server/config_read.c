@@ -1,6 +1,7 @@
 /* Reads the settings from the command line and ETCD_ variables, or from a file. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "config_file.h"
 #include "config_parse.h"
 
@@ -273,7 +274,7 @@ static char *default_cluster(const struct server_config *config, struct env *env
         buf_printf(&text, "%s%s=%.*s", i > 0 ? "," : "", config->name, (int)url.len,
                    (const char *)url.ptr);
     }
-    char *copy = mem_strdup(env->mem, (const char *)text.ptr, text.len);
+    char *copy = text_copy_slice(env->mem, buf_slice(&text));
     buf_fini(&text);
     return copy;
 }
@@ -302,7 +303,7 @@ static void free_text(struct env *env, const char **text)
 void config_set_initial_cluster(struct server_config *config, struct env *env, struct slice text)
 {
     free_text(env, &config->initial_cluster);
-    config->initial_cluster = mem_strdup(env->mem, (const char *)text.ptr, text.len);
+    config->initial_cluster = text_copy_slice(env->mem, text);
 }
 
 void config_fini(struct server_config *config, struct env *env)
@@ -338,7 +339,7 @@ static int complete(struct parse *p, struct env *env, int rv)
         fmt(dir, sizeof(dir), "%s.etcd", config->name);
         config->data_dir = dir;
     }
-    config->data_dir = mem_strdup(env->mem, config->data_dir, strlen(config->data_dir));
+    config->data_dir = text_copy(env->mem, config->data_dir);
     if (config->discovery.text[0] != '\0') {
         /* As in etcd, the discovery URL is the cluster token, so that members of etcd and of
          * Quorate compute the same IDs. */
@@ -349,8 +350,7 @@ static int complete(struct parse *p, struct env *env, int rv)
     } else if (config->initial_cluster == NULL || config->discovery.text[0] != '\0') {
         config->initial_cluster = default_cluster(config, env);
     } else {
-        char *owned =
-            mem_strdup(env->mem, config->initial_cluster, strlen(config->initial_cluster));
+        char *owned = text_copy(env->mem, config->initial_cluster);
         url_lower_schemes(owned);
         config->initial_cluster = owned;
     }

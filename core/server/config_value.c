@@ -2,6 +2,7 @@
 #include "auth/password.h"
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "config_parse.h"
 #include "server/flags.h"
 #include "state/entry.h"
@@ -80,7 +81,7 @@ static int set_urls(struct parse *p, const struct flag *flag, const char *value)
 {
     struct config_urls *urls = field_of(p, flag);
     mem_free(p->mem, urls->owned);
-    urls->owned = mem_strdup(p->mem, value, strlen(value));
+    urls->owned = text_copy(p->mem, value);
     url_lower_schemes(urls->owned);
     struct slice rest = slice_str(urls->owned);
     urls->count = 0;

@@ -1,4 +1,5 @@
 /* Reads a whole file into memory while the log is being opened. */
+#include "base/text.h"
 #include "internal.h"
 
 static void opened(struct storage *s, int status);
@@ -13,7 +14,7 @@ void storage_read_file(struct storage *s, const char *path, uint64_t bytes_max,
     buf_clear(&whole->bytes);
     whole->bytes_max = bytes_max;
     whole->after = after;
-    whole->path = mem_strdup(s->env->mem, path, strlen(path));
+    whole->path = text_copy(s->env->mem, path);
     env_disk_open(s->env, storage_begin(s, opened), s->other, path, ENV_OPEN_READ);
 }
 

@@ -1,6 +1,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "internal.h"
 
 char *storage_join(struct storage *s, const char *dir, const char *name)
@@ -10,7 +11,7 @@ char *storage_join(struct storage *s, const char *dir, const char *name)
     buf_add_str(&path, dir);
     buf_add_u8(&path, '/');
     buf_add_str(&path, name);
-    char *text = mem_strdup(s->env->mem, (const char *)path.ptr, path.len);
+    char *text = text_copy_slice(s->env->mem, buf_slice(&path));
     buf_fini(&path);
     return text;
 }
@@ -31,15 +32,14 @@ struct storage *storage_new(struct env *env, const char *dir, const struct stora
     s->segment_bytes = options->segment_bytes != 0 ? options->segment_bytes : STORAGE_SEGMENT_BYTES;
     ASSERT(s->segment_bytes >= STORAGE_SEGMENT_BYTES_MIN);
     s->spill.limit = options->payload_bytes;
-    s->dir = mem_strdup(env->mem, dir, strlen(dir));
-    s->wal_dir = options->wal_dir == NULL
-                     ? storage_join(s, dir, "wal")
-                     : mem_strdup(env->mem, options->wal_dir, strlen(options->wal_dir));
+    s->dir = text_copy(env->mem, dir);
+    s->wal_dir = options->wal_dir == NULL ? storage_join(s, dir, "wal")
+                                          : text_copy(env->mem, options->wal_dir);
     char *own = storage_join(s, dir, "wal");
     s->wal_elsewhere = strcmp(s->wal_dir, own) != 0;
     mem_free(env->mem, own);
     const char *told = options->wal_dir_later != NULL ? options->wal_dir_later : s->wal_dir;
-    s->wal_dir_told = mem_strdup(env->mem, told, strlen(told));
+    s->wal_dir_told = text_copy(env->mem, told);
     s->snap_dir = storage_join(s, dir, "snap");
     storage_directory_init(&s->wal_syncs, env, s->wal_dir);
     storage_directory_init(&s->snap_syncs, env, s->snap_dir);
@@ -68,7 +68,7 @@ struct storage_segment *storage_push_segment(struct storage *s, const struct wal
     struct mem *mem = s->env->mem;
     ARRAY_ROOM(mem, s->segments, s->segment_count, s->segment_cap);
     struct storage_segment *segment = &s->segments[s->segment_count++];
-    *segment = (struct storage_segment){.name = *name, .path = mem_strdup(mem, path, strlen(path))};
+    *segment = (struct storage_segment){.name = *name, .path = text_copy(mem, path)};
     buf_init(&segment->bytes, mem);
     return segment;
 }

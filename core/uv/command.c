@@ -1,6 +1,7 @@
 /* Runs other programs for a node. */
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "node.h"
 
 struct running {
@@ -61,7 +62,7 @@ int command_spawn(struct env *env, struct env_command *command, const char *cons
     struct running *running = mem_zalloc(node->own, 1, sizeof(*running));
     char **list = mem_zalloc(node->own, arg_count + 1, sizeof(list[0]));
     for (size_t i = 0; i < arg_count; i++) {
-        list[i] = mem_strdup(node->own, args[i], strlen(args[i]));
+        list[i] = text_copy(node->own, args[i]);
     }
     char **variables = environment(node, vars, var_count);
     uv_stdio_container_t stdio[] = {{.flags = UV_IGNORE},

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "disk.h"
 
 #define LINKS_MAX 40 /* maximum number of symbolic links to follow in a row, as in Linux */
@@ -170,7 +171,7 @@ static void give_names(struct file_op *op)
     req->names = mem_alloc(mem, op->count * sizeof(char *));
     req->count = op->count;
     for (size_t i = 0; i < op->count; i++) {
-        req->names[i] = mem_strdup(mem, op->names[i], strlen(op->names[i]));
+        req->names[i] = text_copy(mem, op->names[i]);
     }
 }
 

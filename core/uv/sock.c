@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "tls.h"
 
@@ -494,7 +495,7 @@ void sock_connect(struct sock *sock, const char *host, uint16_t port, struct env
         sock->tls_with = tls;
         const char *name = tls->options.server_name;
         name = name != NULL ? name : path != NULL ? "localhost" : host;
-        sock->tls_host = mem_strdup(sock->node->own, name, strlen(name));
+        sock->tls_host = text_copy(sock->node->own, name);
     }
     if (path != NULL) {
         connect_local(sock, path);

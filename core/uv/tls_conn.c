@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "tls.h"
 
@@ -86,7 +87,7 @@ const char *tls_peer_name(struct tls_conn *conn)
         SSL_get_verify_mode(conn->ssl) != SSL_VERIFY_NONE) {
         char *name = tls_common_name(cert);
         if (name != NULL) {
-            conn->peer_name = mem_strdup(conn->sock->node->own, name, strlen(name));
+            conn->peer_name = text_copy(conn->sock->node->own, name);
         }
         OPENSSL_free(name);
     }

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "tls.h"
 
 #define REFUSE(...) (fmt(why, why_size, __VA_ARGS__), ERR_INVALID)
@@ -273,7 +274,7 @@ static char *path_of(struct uv_node *node, const char *dir, const char *name)
 
 static const char *copy(struct uv_node *node, const char *text)
 {
-    return given(text) ? mem_strdup(node->own, text, strlen(text)) : NULL;
+    return given(text) ? text_copy(node->own, text) : NULL;
 }
 
 int tls_new(struct env *env, const struct env_tls_options *options, struct env_tls **result,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "tls.h"
 
 #define REFUSE(err, ...) (fmt(why, why_size, __VA_ARGS__), (err))
@@ -29,7 +30,7 @@ static void list_names(const GENERAL_NAMES *names, int type, char *out, size_t s
             uv_inet_ntop(v6 ? AF_INET6 : AF_INET, ASN1_STRING_get0_data(name->d.iPAddress), text,
                          sizeof(text));
         }
-        len += fmt(out + len, size - len, "%s%s", len > 0 ? ", " : "", text);
+        len += fmt(out + len, size - len, "%s%s", text_comma(len), text);
     }
 }
 

@@ -1,4 +1,5 @@
 /* Runs the rows of systems/checkers.def, and records which were skipped, and why. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Returns why the run lacks one of these inputs; NULL if it has all. */
@@ -34,12 +35,13 @@ static void report_skip(struct journal *journal, const char *name, const char *r
     for (size_t i = 0; i < journal->caveats.count; i++) {
         struct caveat *caveat = &journal->caveats.items[i];
         if (caveat->skip_reason != NULL && strcmp(caveat->skip_reason, reason) == 0) {
-            caveat->text = journal_text(journal, "%s, %s", caveat->text, name);
+            caveat->text = text_printf(journal->mem, "%s, %s", caveat->text, name);
             return;
         }
     }
     journal_add_caveat(journal, CAVEAT_NOT_CHECKED,
-                       journal_text(journal, "checkers skipped because %s: %s", reason, name), 1);
+                       text_printf(journal->mem, "checkers skipped because %s: %s", reason, name),
+                       1);
     journal->caveats.items[journal->caveats.count - 1].skip_reason = reason;
 }
 

@@ -18,6 +18,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/text.h"
 #include "manifest/chart.h"
 #include "outfile/outfile.h"
 #include "scenario/inputs.h"
@@ -52,8 +53,8 @@ static bool add_file(struct files *all, const char *path, bool is_installed)
         }
     }
     if (all->list.count < FILES_MAX) {
-        *ARRAY_PUSH(all->mem, all->list) = (struct named_file){
-            mem_strdup(all->mem, path, strlen(path)), about.st_ino, is_installed};
+        *ARRAY_PUSH(all->mem, all->list) =
+            (struct named_file){text_copy(all->mem, path), about.st_ino, is_installed};
     }
     return true;
 }

@@ -180,7 +180,7 @@ static int check_line(const struct app_image *image, const char *line, struct me
     if (!app_line_needs_shell(line)) {
         struct slice rest = slice_str(line);
         struct slice word = text_word(&rest);
-        return check_program(image, mem_strdup(mem, (const char *)word.ptr, word.len), mem);
+        return check_program(image, text_copy_slice(mem, word), mem);
     }
     const enum presence shell = presence_of(image, slice_str(""), SHELL);
     if (shell == ABSENT) {
@@ -194,7 +194,7 @@ static int check_line(const struct app_image *image, const char *line, struct me
 
 static int check_command(struct app_commands *apps, const struct app_image *image, struct mem *mem)
 {
-    const char *name = mem_strdup(mem, (const char *)image->name.ptr, image->name.len);
+    const char *name = text_copy_slice(mem, image->name);
     const char *line = app_commands_find(apps, name);
     line = line == NULL && strcmp(name, POD_IMAGE_NAME) == 0 ? apps->member.start : line;
     if (line != NULL) {

@@ -64,18 +64,17 @@ static void keep(struct survey *survey, struct sighting *sighting, const struct 
         return;
     }
     if (run->stored_id != NULL) {
-        struct buf db = {.mem = survey->mem};
-        buf_printf(&db, CAMPAIGN_FAILURES "/%s-%llu.db", s->name, (unsigned long long)run->seed);
+        const char *db = text_printf(survey->mem, CAMPAIGN_FAILURES "/%s-%llu.db", s->name,
+                                     (unsigned long long)run->seed);
         printed_command_write(
-            &(struct printed_command){.verb = "replay", .db = buf_cstr(&db), .run = run->stored_id},
-            &command);
+            &(struct printed_command){.verb = "replay", .db = db, .run = run->stored_id}, &command);
     } else {
         struct printed_command again =
             printed_command_of_run(s, &run->seed, run->summary->target, NULL);
         again.scenario = mem_strdup(survey->mem, s->name, strcspn(s->name, "."));
         printed_command_write(&again, &command);
     }
-    *sighting = (struct sighting){buf_cstr(&command), mem_strdup(survey->mem, text, strlen(text))};
+    *sighting = (struct sighting){buf_cstr(&command), text_copy(survey->mem, text)};
 }
 
 static void count_failure(struct survey *survey, struct finding *f, const struct campaign_run *run,
@@ -222,7 +221,7 @@ static void add_details(const struct survey *survey, const struct finding *f, st
     case RESULT_NOT_SEEN:
         if (expected) {
             tell_item(f, NULL, &d->differing, "expected, but not seen in %llu run%s. %s",
-                      (unsigned long long)f->runs, f->runs == 1 ? "" : "s",
+                      (unsigned long long)f->runs, text_plural(f->runs),
                       f->real ? "Real processes often miss the race, so this does not show that it "
                                 "is fixed; try it alone with --only"
                               : "The runs may have missed the race, or this build has a fix");
@@ -295,8 +294,8 @@ void survey_tell(const struct survey *survey, struct buf *out)
     buf_printf(out,
                "\n%zu bug%s and %zu hazard%s reproduced in %llu run%s (%llds); %zu not as "
                "expected, %zu not decided%s\n",
-               shown[0], shown[0] == 1 ? "" : "s", shown[1], shown[1] == 1 ? "" : "s",
-               (unsigned long long)survey->runs, survey->runs == 1 ? "" : "s",
+               shown[0], text_plural(shown[0]), shown[1], text_plural(shown[1]),
+               (unsigned long long)survey->runs, text_plural(survey->runs),
                (long long)((survey->wall_ns + SEC_NS / 2) / SEC_NS), differing, open,
                survey->interrupted ? "; interrupted" : "");
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "build.h"
 #include "cmd.h"
 #include "command.h"
@@ -75,8 +76,7 @@ static void add_progress(const struct campaign_progress *p, bool bar, struct buf
     buf_add_str(out, "/");
     campaign_number(p->total, out);
     if (p->comparing) {
-        buf_printf(out, " runs at most  %zu failure%s undecided", p->kinds,
-                   p->kinds == 1 ? "" : "s");
+        buf_printf(out, " runs at most  %zu failure%s undecided", p->kinds, text_plural(p->kinds));
         return;
     }
     const uint64_t per_second = p->done * 1000 / wall_ms;
@@ -84,7 +84,7 @@ static void add_progress(const struct campaign_progress *p, bool bar, struct buf
     buf_printf(out, " runs  %llu/%s  %llu failing (%zu kind%s)  ",
                (unsigned long long)(is_slow ? p->done * 60000 / wall_ms : per_second),
                is_slow ? "min" : "s", (unsigned long long)p->failing, p->kinds,
-               p->kinds == 1 ? "" : "s");
+               text_plural(p->kinds));
     if (p->keeping) {
         buf_add_str(out, "storing failed runs");
     } else {

@@ -28,10 +28,10 @@ void candidates_add(struct candidates *c, const char *word, const char *text)
 
 static void add_joined(struct candidates *c, struct slice first, const char *second)
 {
-    struct buf word = {.mem = c->lines.mem};
-    buf_printf(&word, "%.*s%s", (int)first.len, (const char *)first.ptr, second);
-    candidates_add(c, buf_cstr(&word), NULL);
-    buf_fini(&word);
+    char *word =
+        text_printf(c->lines.mem, "%.*s%s", (int)first.len, (const char *)first.ptr, second);
+    candidates_add(c, word, NULL);
+    mem_free(c->lines.mem, word);
 }
 
 void candidates_add_words(struct candidates *c, const char *words)

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "certificates/verification.h"
 #include "scenario/date.h"
 
@@ -29,12 +30,7 @@ static bool is_certificate_name(const char *path)
 {
     static const char *const suffixes[] = {".pem", ".crt", ".cert", ".cer"};
     const char *suffix = strrchr(path, '.');
-    for (size_t i = 0; i < COUNT(suffixes) && suffix != NULL; i++) {
-        if (strcmp(suffix, suffixes[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_among(suffix, suffixes, COUNT(suffixes) && suffix != NULL);
 }
 
 static int is_searched(const struct dirent *entry)
@@ -50,9 +46,8 @@ static void add_entries(struct search *search, const char *directory)
         search->paths.count < PATHS_MAX ? scandir(directory, &entries, is_searched, alphasort) : 0;
     for (int i = 0; i < count; i++) {
         if (search->paths.count < PATHS_MAX) {
-            struct buf path = {.mem = search->mem};
-            buf_printf(&path, "%s/%s", directory, entries[i]->d_name);
-            *ARRAY_PUSH(search->mem, search->paths) = buf_cstr(&path);
+            const char *path = text_printf(search->mem, "%s/%s", directory, entries[i]->d_name);
+            *ARRAY_PUSH(search->mem, search->paths) = path;
         }
         free(entries[i]);
     }

@@ -43,10 +43,9 @@ bool chart_inputs_check(struct app_commands *apps)
 
 static void show(const char *title, const char *text, struct mem *mem)
 {
-    struct buf line = {.mem = mem};
     struct buf lines = {.mem = mem};
-    buf_printf(&line, "%s: %s", title, text);
-    text_wrap(&lines, buf_cstr(&line), 2, COLUMNS);
+    const char *line = text_printf(mem, "%s: %s", title, text);
+    text_wrap(&lines, line, 2, COLUMNS);
     cmd_show(stderr, &lines);
 }
 

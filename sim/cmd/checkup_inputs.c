@@ -236,21 +236,20 @@ static int add_directory(struct reading *r, const char *dir, const char *member)
 
 static int add_entry(struct reading *r, const char *dir, const char *name, const char *member)
 {
-    struct buf path = {.mem = r->p->mem};
-    struct buf report = {.mem = r->p->mem};
     struct stat status;
     enum kind kind = kind_of(name);
-    buf_printf(&path, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", name);
-    buf_printf(&report, "%s/checkup.json", buf_cstr(&path));
-    bool is_output = strcmp(name, "checkup") == 0 || stat(buf_cstr(&report), &status) == 0;
+    const char *path =
+        text_printf(r->p->mem, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", name);
+    const char *report = text_printf(r->p->mem, "%s/checkup.json", path);
+    bool is_output = strcmp(name, "checkup") == 0 || stat(report, &status) == 0;
     if ((name[0] == '.' && !is_compose_environment(name)) || is_output) {
         return 0;
     }
-    bool exists = stat(buf_cstr(&path), &status) == 0;
+    bool exists = stat(path, &status) == 0;
     if (exists && S_ISDIR(status.st_mode) && member == NULL) {
-        member = mem_strdup(r->p->mem, name, strlen(name));
+        member = text_copy(r->p->mem, name);
         *ARRAY_PUSH(r->p->mem, r->members) = member;
-        return add_directory(r, buf_cstr(&path), member);
+        return add_directory(r, path, member);
     }
     const char *reason = NULL;
     if (!exists || !S_ISREG(status.st_mode)) {
@@ -262,13 +261,12 @@ static int add_entry(struct reading *r, const char *dir, const char *name, const
         reason = "it belongs in the subdirectory of its member";
     } else if (status.st_size > 0) {
         return add_input(
-            r, (struct input){
-                   .kind = kind, .path = buf_cstr(&path), .member = member, .collected = true});
+            r, (struct input){.kind = kind, .path = path, .member = member, .collected = true});
     }
     if (reason != NULL) {
-        profile_note(r->p, PROFILE_WARNING, "%s is ignored: %s", buf_cstr(&path), reason);
+        profile_note(r->p, PROFILE_WARNING, "%s is ignored: %s", path, reason);
     } else {
-        profile_note(r->p, buf_cstr(&path), "empty");
+        profile_note(r->p, path, "empty");
     }
     return 0;
 }

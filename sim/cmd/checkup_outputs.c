@@ -1,6 +1,7 @@
 #include <time.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "checkup_files.h"
 #include "cmd.h"
 #include "report/page.h"
@@ -37,9 +38,8 @@ int checkup_write_scenarios(const struct checkup *c, struct outdir **dir, struct
     for (size_t i = 0; i < 2 * c->count && err == 0; i++) {
         const struct play *play = play_at(c, i);
         if (play->text.len > 0) {
-            struct buf name = {.mem = c->mem};
-            buf_printf(&name, "%s.yaml", play->name);
-            err = outdir_write(*dir, buf_cstr(&name), buf_slice(&play->text));
+            const char *name = text_printf(c->mem, "%s.yaml", play->name);
+            err = outdir_write(*dir, name, buf_slice(&play->text));
         }
     }
     return err == 0 ? outdir_publish(*dir) : err;

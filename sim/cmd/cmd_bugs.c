@@ -12,6 +12,7 @@
 
 #include "base/duration.h"
 #include "base/list.h"
+#include "base/text.h"
 #include "bug_survey.h"
 #include "campaign_line.h"
 #include "platforms.h"
@@ -161,10 +162,9 @@ static int run_round(struct asking *a, const char *folder, int64_t limit_ns)
 {
     struct mem *mem = a->survey.mem;
     struct campaign_options options = a->line.options;
-    struct buf label = {.mem = mem};
     struct buf why = {.mem = mem};
-    buf_printf(&label, "round %d", (int)(a->round - rounds) + 1);
-    campaign_meter_begin(&a->meter, mem, buf_cstr(&label));
+    const char *label = text_printf(mem, "round %d", (int)(a->round - rounds) + 1);
+    campaign_meter_begin(&a->meter, mem, label);
     a->meter.sink.counted = on_counted;
     a->meter.sink.wants = wants;
     options.sink = &a->meter.sink;
@@ -232,16 +232,15 @@ static const struct target *move_undecided(struct asking *a, const char *program
 
 static int ask(struct asking *a, const char *program, struct buf *out)
 {
-    struct buf folder = {.mem = out->mem};
     if (choose_bugs(a) != 0 || choose_platform(a, program) != 0) {
         return EXIT_INVALID;
     }
-    buf_printf(&folder, "%s/etcd", shipped_directory());
+    const char *folder = text_printf(out->mem, "%s/etcd", shipped_directory());
     a->began_ns = wall_now();
-    int err = run_rounds(a, a->survey.target, buf_cstr(&folder));
+    int err = run_rounds(a, a->survey.target, folder);
     const struct target *real = err == 0 ? move_undecided(a, program) : NULL;
     if (real != NULL) {
-        err = run_rounds(a, real, buf_cstr(&folder));
+        err = run_rounds(a, real, folder);
     }
     if (err != 0) {
         return EXIT_INVALID;

@@ -2,6 +2,7 @@
  * sim/tools/checkup writes for it. */
 #include "base/list.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "campaign_line.h"
 #include "checkup_files.h"
 #include "cmd.h"
@@ -277,9 +278,8 @@ static void assess(struct checking *c)
         (void)findings_accept(&c->state, slice_cut(&rest, ','));
     }
     if (!c->json) {
-        struct buf page = {.mem = c->mem};
-        buf_printf(&page, "%s/index.html", c->dir);
-        cluster_state_tell(&c->state, c->dry ? NULL : buf_cstr(&page), &out);
+        const char *page = text_printf(c->mem, "%s/index.html", c->dir);
+        cluster_state_tell(&c->state, c->dry ? NULL : page, &out);
         cmd_show(stdout, &out);
         (void)fflush(stdout);
     }

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "base/fmt.h"
 #include "base/list.h"
+#include "base/text.h"
 #include "build.h"
 #include "saved_run.h"
 
@@ -52,11 +53,6 @@ struct side {
     struct run_sink sink;
 };
 
-static const char *copy(struct side *side, const char *text)
-{
-    return mem_strdup(side->mem, text, strlen(text));
-}
-
 static void on_line(struct run_sink *sink, const struct run_line *line)
 {
     struct side *side = container_of(sink, struct side, sink);
@@ -64,9 +60,9 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
     side->lines[side->count++] = (struct resultdb_line){.time_ns = line->time_ns,
                                                         .event = line->event,
                                                         .cause = line->cause,
-                                                        .node = copy(side, line->node),
-                                                        .kind = copy(side, line->kind),
-                                                        .text = copy(side, line->text)};
+                                                        .node = text_copy(side->mem, line->node),
+                                                        .kind = text_copy(side->mem, line->kind),
+                                                        .text = text_copy(side->mem, line->text)};
 }
 
 /* Reads the trace of a run from the results file, or repeats the run if the file does not have all

@@ -54,16 +54,14 @@ static int copy_directory(const char *from, const char *to, struct mem *mem, siz
     int err = cmd_make_directory(to, mem);
     for (size_t i = 0; i < list.names.count && err == 0; i++) {
         const char *name = list.names.items[i];
-        struct buf source = {.mem = mem};
-        struct buf below = {.mem = mem};
-        buf_printf(&source, "%s/%s", from, name);
-        buf_printf(&below, "%s/%s", to, name);
-        if (shipped_path_is_directory(buf_cstr(&source))) {
-            err = copy_directory(buf_cstr(&source), buf_cstr(&below), mem, files);
+        const char *source = text_printf(mem, "%s/%s", from, name);
+        const char *below = text_printf(mem, "%s/%s", to, name);
+        if (shipped_path_is_directory(source)) {
+            err = copy_directory(source, below, mem, files);
         } else if (campaign_yaml_ending(name) > 0 || strcmp(name, CAMPAIGN_INCLUDE) == 0) {
             struct buf text = {.mem = mem};
-            err = cmd_read_file(buf_cstr(&source), SCENARIO_BYTES_MAX, &text);
-            err = err != 0 ? err : cmd_write_output(buf_cstr(&below), OUTFILE_NEW, &text);
+            err = cmd_read_file(source, SCENARIO_BYTES_MAX, &text);
+            err = err != 0 ? err : cmd_write_output(below, OUTFILE_NEW, &text);
             *files += campaign_yaml_ending(name) > 0;
         }
     }

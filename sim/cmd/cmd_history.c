@@ -72,10 +72,8 @@ static int read_client(struct checking *c, const char *entry)
     size_t before = c->files.count;
     int err = 0;
     for (size_t i = 0; i < 2 && err == 0 && strncmp(entry, "client-", 7) == 0; i++) {
-        struct buf path;
-        buf_init(&path, c->r.mem);
-        buf_printf(&path, "%s/%s/%s", c->path, entry, names[i]);
-        const char *file = buf_cstr(&path);
+        const char *path = text_printf(c->r.mem, "%s/%s/%s", c->path, entry, names[i]);
+        const char *file = path;
         if (access(file, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR)) {
             err = read_file(c, file, file + strlen(c->path) + 1);
             /* etcd writes no file for a client that has nothing to report. */
@@ -91,7 +89,7 @@ static int read_client(struct checking *c, const char *entry)
         buf_printf(&c->r.warnings, "%s is ignored: it contains no client requests or watches\n",
                    entry);
         if (strncmp(entry, "client-", 7) == 0) {
-            c->lost = mem_strdup(c->r.mem, entry, strlen(entry));
+            c->lost = text_copy(c->r.mem, entry);
         }
     }
     return err;
@@ -226,7 +224,7 @@ static int tell(struct checking *c)
         return code;
     }
     buf_printf(&out, "%s: %zu request%s, %zu completed, %zu unknown; %s\n", c->path, c->r.requests,
-               c->r.requests == 1 ? "" : "s", c->answered, c->r.unknown, buf_cstr(&c->methods));
+               text_plural(c->r.requests), c->answered, c->r.unknown, buf_cstr(&c->methods));
     if (code == EXIT_UNSAFE) {
         buf_printf(&out, "NOT %s: ", c->broken);
     } else {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "campaign/campaign.h"
 #include "resultdb/rules.h"
 #include "resultdb/shard.h"
@@ -26,7 +27,7 @@ static int copy_file(struct merge *m, struct resultdb *store, const char *path, 
         return err;
     }
     cmd_say(m->json ? stderr : stdout, "%s: %llu run%s, %llu new, %llu replaced\n", path,
-            (unsigned long long)merged.runs, merged.runs == 1 ? "" : "s",
+            (unsigned long long)merged.runs, text_plural(merged.runs),
             (unsigned long long)merged.added, (unsigned long long)merged.replaced);
     if (m->verdict && merged.shards == 0) {
         cmd_warn("%s has no campaign verdict: it was written by `run` or by an earlier release",

@@ -36,12 +36,6 @@ static const char body[] =
     "  # - {at: end, elections: \"<= 5\"}                  # leader changes\n"
     "  - {at: end, longest-write-outage: \"<= 10s\", served: \">= 99%\", keys: {color: blue}}\n";
 
-static bool has_suffix(struct slice text, const char *suffix)
-{
-    size_t len = strlen(suffix);
-    return text.len >= len && slice_eq_str(slice_from(text, text.len - len), suffix);
-}
-
 /* Returns the shipped scenario `service` after its name. */
 static const char *service_body(void)
 {
@@ -52,15 +46,14 @@ static int create(const char *given, bool is_service, struct mem *mem)
 {
     const char *slash = strrchr(given, '/');
     struct slice name = slice_str(slash != NULL ? slash + 1 : given);
-    size_t suffix = has_suffix(name, ".yaml") ? 5 : has_suffix(name, ".yml") ? 4 : 0;
-    struct buf path = {.mem = mem};
+    size_t suffix = slice_ends_with(name, ".yaml") ? 5 : slice_ends_with(name, ".yml") ? 4 : 0;
     struct buf word = {.mem = mem};
     struct buf text = {.mem = mem};
     struct buf said = {.mem = mem};
     name.len -= suffix;
-    buf_printf(&path, "%s%s", given, suffix > 0 ? "" : ".yaml");
+    const char *path = text_printf(mem, "%s%s", given, suffix > 0 ? "" : ".yaml");
     buf_add_str(&word, given[0] == '-' ? "./" : "");
-    text_shell_word(&word, buf_cstr(&path));
+    text_shell_word(&word, path);
     if (!scenario_name_is_valid(name)) {
         cmd_say(stderr, "quorate: " SCENARIO_NAME_RULE "\n");
         return EXIT_INVALID;
@@ -68,21 +61,20 @@ static int create(const char *given, bool is_service, struct mem *mem)
     buf_printf(&text, "version: 2\nscenario: \"%.*s\"\n%s", (int)name.len, (const char *)name.ptr,
                is_service ? service_body() : body);
     struct buf why = {.mem = mem};
-    int err = outfile_write(buf_cstr(&path), OUTFILE_NEW, buf_slice(&text), &why);
+    int err = outfile_write(path, OUTFILE_NEW, buf_slice(&text), &why);
     if (err != 0) {
         buf_printf(&said, "quorate: cannot create %s", buf_cstr(&why));
     } else if (is_service) {
         buf_printf(&said, "wrote %s; add your checks, and run it with:\n  ", buf_cstr(&word));
         printed_command_write(
             &(struct printed_command){.verb = "campaign",
-                                      .scenario = buf_cstr(&path),
+                                      .scenario = path,
                                       .options =
                                           " --on sim:etcd --seeds 1..20 --app service=COMMAND"},
             &said);
     } else {
         buf_printf(&said, "wrote %s; run it with: ", buf_cstr(&word));
-        printed_command_write(&(struct printed_command){.verb = "run", .scenario = buf_cstr(&path)},
-                              &said);
+        printed_command_write(&(struct printed_command){.verb = "run", .scenario = path}, &said);
     }
     buf_add_u8(&said, '\n');
     cmd_show(err != 0 ? stderr : stdout, &said);

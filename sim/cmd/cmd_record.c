@@ -37,7 +37,7 @@ static struct result play(struct recording *r, const struct scenario *s, struct 
     run_go(run);
     struct run_summary sum = run_summary(run);
     struct result outcome = {.verdict = sum.verdict, .ops = sum.ops};
-    outcome.fingerprint = mem_strdup(r->mem, sum.fingerprint, strlen(sum.fingerprint));
+    outcome.fingerprint = text_copy(r->mem, sum.fingerprint);
     if (text != NULL) {
         run_write(run, BUILD_ID, text);
     }

@@ -14,6 +14,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "build.h"
 #include "journal/exit_output.h"
 #include "journal/journal.h"
@@ -208,7 +209,7 @@ static enum verdict other_verdicts(const struct replay *r, enum verdict stored, 
     while (lines.len > 0) {
         struct slice line = slice_cut(&lines, '\n');
         struct slice name = slice_cut(&line, ' ');
-        const char *fingerprint = mem_strdup(r->mem, (const char *)line.ptr, line.len);
+        const char *fingerprint = text_copy_slice(r->mem, line);
         for (enum verdict v = VERDICT_PASS; v < VERDICT_COUNT && !responses_own(fingerprint); v++) {
             if (slice_eq_str(name, verdict_name(v))) {
                 buf_printf(out, "         as stored: %s, %s\n", verdict_name(v), fingerprint);
@@ -239,9 +240,9 @@ static void add_broken(const struct replay *r, const struct responses_finding *f
     if (!had_broken(r, f->rule)) {
         buf_printf(out, "%s\n", f->text);
     }
-    struct buf known = {.mem = r->mem};
-    buf_printf(&known, "known:   %s, ", f->match.bug != NULL ? f->match.bug->name : "");
-    if (strstr(buf_cstr(out), buf_cstr(&known)) == NULL) {
+    const char *known =
+        text_printf(r->mem, "known:   %s, ", f->match.bug != NULL ? f->match.bug->name : "");
+    if (strstr(buf_cstr(out), known) == NULL) {
         bug_match_write(&f->match, 9, out);
     }
 }

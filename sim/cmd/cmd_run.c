@@ -154,22 +154,21 @@ static int run_plain(struct running *c, struct run **out)
 static void keep_failure(struct running *c, struct run **run, struct buf *told)
 {
     struct run *again = NULL;
-    struct buf path;
-    buf_init(&path, c->mem);
-    buf_printf(&path, FAILURES "/%s-%llu.db", c->s->name, (unsigned long long)c->seed);
+    const char *path =
+        text_printf(c->mem, FAILURES "/%s-%llu.db", c->s->name, (unsigned long long)c->seed);
     if (cmd_make_directory(FAILURES, c->mem) != 0) {
         return;
     }
     if (run_has_processes(
             c->s, &(struct run_options){.target = c->target, .apps = c->platforms.given.apps})) {
         struct buf why = {.mem = c->mem};
-        if (run_store(*run, BUILD_ID, "", buf_cstr(&path), &why) != 0) {
+        if (run_store(*run, BUILD_ID, "", path, &why) != 0) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         }
         return;
     }
     c->keeping = true;
-    int err = run_with_db(c, buf_cstr(&path), &again);
+    int err = run_with_db(c, path, &again);
     c->keeping = false;
     if (err == 0 && run_summary(again).verdict == run_summary(*run).verdict &&
         run_summary(again).trace_hash == run_summary(*run).trace_hash) {
@@ -178,7 +177,7 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
         return;
     }
     if (err == 0) {
-        run_saved(*run, buf_cstr(&path), run_saved_id(again));
+        run_saved(*run, path, run_saved_id(again));
         buf_add_str(told, "         but the repetition differed: try --twice\n");
     }
     if (again != NULL) {
@@ -540,7 +539,7 @@ static int run(const struct command *command, int count, char **words)
     }
     if (cases == NULL || wrong > 0) {
         cmd_say(stderr, "%s%zu error%s; nothing was run\n", buf_cstr(&mistakes), wrong,
-                wrong == 1 ? "" : "s");
+                text_plural(wrong));
         goto out;
     }
     if (!c.seeded && cases->from.given) {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "command_warnings.h"
 #include "installed.h"
 #include "runner/runner.h"
@@ -37,13 +38,13 @@ static int check(const char *name)
     }
     if (err != 0 || s == NULL || count > 0) {
         cmd_say(stderr, "%s%zu error%s; nothing was run\n", buf_cstr(&mistakes), count,
-                count == 1 ? "" : "s");
+                text_plural(count));
         goto out;
     }
     command_warnings(s, &mistakes);
     cmd_warn_lines(&mistakes);
     cmd_say(stdout, "%s: ok: %s, %zu member%s, %zu step%s\n", path, s->name, s->member_count,
-            s->member_count == 1 ? "" : "s", s->step_count, s->step_count == 1 ? "" : "s");
+            text_plural(s->member_count), s->step_count, text_plural(s->step_count));
     code = EXIT_PASS;
 out:
     scenario_free(s);

@@ -64,8 +64,7 @@ static void print_field(struct mem *mem, const char *label, int indent, struct s
         const struct slice line = slice_cut(&text, '\n');
         if (line.len > 0) {
             buf_printf(&out, "%-*s", indent, label);
-            text_wrap(&out, mem_strdup(mem, (const char *)line.ptr, line.len), (size_t)indent,
-                      (size_t)(COLUMNS - indent));
+            text_wrap(&out, text_copy_slice(mem, line), (size_t)indent, (size_t)(COLUMNS - indent));
         }
     }
     cmd_show(stdout, &out);

@@ -146,8 +146,7 @@ static void tell(const struct shrinker *s)
                shrink->complete ? "minimized timeline" : "timeline at the time limit");
     add_changes(&out, &shrink->first, &shrink->now);
     buf_add_slice(&out, buf_slice(&shrink->why_not));
-    buf_printf(&out, "%llu run%s, ", (unsigned long long)shrink->runs,
-               shrink->runs == 1 ? "" : "s");
+    buf_printf(&out, "%llu run%s, ", (unsigned long long)shrink->runs, text_plural(shrink->runs));
     add_seconds(&out, shrink->cpu_ns);
     if (!target_can(shrink->target, HAS_VIRTUAL_TIME)) {
         buf_printf(&out, "; %llu of %llu further runs on %s fail\n",

@@ -6,6 +6,7 @@
 
 #include "base/each.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "candidates.h"
 #include "cmd.h"
 #include "scenario/diagnostics.h"
@@ -101,23 +102,13 @@ static const char *default_directory(const struct suite *suite)
     return buf_cstr(&dir);
 }
 
-static bool contains(const char *const *words, size_t count, const char *word)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(words[i], word) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void select_tests(struct suite *suite, const char *const *wanted, size_t count)
 {
     const struct buf empty = {.mem = suite->mem};
     ARRAY(const char *) names = {0};
     ARRAY_EACH (entry, suite->file.entries) {
         *ARRAY_PUSH(suite->mem, names) = entry->name;
-        if (count == 0 || contains(wanted, count, entry->name)) {
+        if (count == 0 || text_is_among(entry->name, wanted, count)) {
             struct suite_test *test = ARRAY_PUSH(suite->mem, suite->tests);
             *test = (struct suite_test){.entry = entry,
                                         .verdict = VERDICT_UNFINISHED,
@@ -132,7 +123,7 @@ static void select_tests(struct suite *suite, const char *const *wanted, size_t 
         }
     }
     for (size_t i = 0; i < count && names.count > 0; i++) {
-        if (contains(names.items, names.count, wanted[i])) {
+        if (text_is_among(wanted[i], names.items, names.count)) {
             continue;
         }
         const char *similar = diagnostic_suggest(wanted[i], names.items, names.count);

@@ -2,6 +2,7 @@
  * checks it for corruption. Both use the parser that a member uses at its start. */
 #include "base/fmt.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "command.h"
 #include "wal_dir.h"
 
@@ -465,8 +466,7 @@ static void say_sound_text(const struct wal_dir *dir, struct wal_out *out,
     struct buf *text = &out->text;
     index_t first = r->snapshot_index + 1;
     index_t last = wal_replay_last(r);
-    buf_printf(text, "sound: %zu segment%s", dir->segment_count,
-               dir->segment_count == 1 ? "" : "s");
+    buf_printf(text, "sound: %zu segment%s", dir->segment_count, text_plural(dir->segment_count));
     if (first == last) {
         buf_printf(text, ", entry %llu", (unsigned long long)last);
     } else if (first < last) {
@@ -476,7 +476,7 @@ static void say_sound_text(const struct wal_dir *dir, struct wal_out *out,
     buf_printf(text, ", committed %llu, term %llu, boot %llu", (unsigned long long)r->hard.commit,
                (unsigned long long)r->hard.term, (unsigned long long)r->boot);
     if (dir->snap_count > 0) {
-        buf_printf(text, ", %zu snapshot%s", dir->snap_count, dir->snap_count == 1 ? "" : "s");
+        buf_printf(text, ", %zu snapshot%s", dir->snap_count, text_plural(dir->snap_count));
     }
     if (newest > 0) {
         buf_printf(text, ", %s entry %llu", dir->snap_count == 1 ? "of" : "the newest of",

@@ -77,8 +77,7 @@ static void set(struct reading *r, const char *name, const char *value)
         flags->items = mem_resize(mem, flags->items, (flags->count + 1) * sizeof(*flag));
         flag = &flags->items[flags->count++];
     }
-    *flag = (struct flag){.name = mem_strdup(mem, name, strlen(name)),
-                          .value = mem_strdup(mem, value, strlen(value))};
+    *flag = (struct flag){.name = text_copy(mem, name), .value = text_copy(mem, value)};
 }
 
 /* Tries the flag on all servers of the run, and appends the reason of the first refusal. */
@@ -95,11 +94,10 @@ static enum flag_trial try_on_all(const struct reading *r, const char *name, con
 
 static void pass_on(struct reading *r, const char *name, const char *value, size_t line)
 {
-    struct buf time = {.mem = r->why->mem};
     struct buf reason = {.mem = r->why->mem};
     struct buf ignored = {.mem = r->why->mem};
     const enum flag_trial trial = try_on_all(r, name, value, &reason);
-    buf_printf(&time, "%sns", value);
+    const char *time = text_printf(r->why->mem, "%sns", value);
     if (target_ignores(r->target, slice_str(name)) || trial == TRIAL_UNDEFINED) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: %s has no such setting\n", r->path, line,
                    name, r->target->version);
@@ -115,8 +113,8 @@ static void pass_on(struct reading *r, const char *name, const char *value, size
         }
         set(r, name, value);
     } else if (r->is_key && value[strspn(value, "0123456789")] == '\0' &&
-               try_on_all(r, name, buf_cstr(&time), &ignored) == TRIAL_ACCEPTED) {
-        set(r, name, buf_cstr(&time)); /* a file has times in nanoseconds, without a unit */
+               try_on_all(r, name, time, &ignored) == TRIAL_ACCEPTED) {
+        set(r, name, time); /* a file has times in nanoseconds, without a unit */
     } else {
         refuse(r, line, name, buf_cstr(&reason));
     }
@@ -146,7 +144,7 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         refuse(r, line, name, "etcd accepts only periodic or revision");
     } else if (group < COUNT(chosen) &&
                !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
-        buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
+        buf_printf(&r->left_out[group], "%s%s", text_comma(r->left_out[group].len), name);
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
                    r->path, line, name);

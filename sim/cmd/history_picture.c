@@ -2,17 +2,13 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "cmd.h"
 #include "output_files.h"
 #include "report/wrong_answer.h"
 
 #define NO_ORDER "no order of the requests explains their responses"
 #define YEAR_NS  (SEC_NS * 3600 * 24 * 365)
-
-static const char *copy(struct mem *mem, struct slice text)
-{
-    return mem_strdup(mem, (const char *)text.ptr, text.len);
-}
 
 void history_picture_take(const struct history *h, const struct clients_verdict *v, struct mem *mem,
                           struct contradiction *out)
@@ -40,7 +36,7 @@ void history_picture_take(const struct history *h, const struct clients_verdict 
         int64_t end_ns = op->return_ns > op->call_ns ? op->return_ns : op->call_ns;
         contradiction_add(out,
                           (struct contradicting_call){
-                              .client = copy(mem, slice_str(op->client)),
+                              .client = text_copy(mem, op->client),
                               .member = buf_cstr(&member),
                               .request = buf_cstr(&request),
                               .answer = buf_cstr(&answer),
@@ -62,18 +58,19 @@ static void take_named(const struct recorded *r, struct contradiction *out)
         if (named->wrong) {
             buf_printf(&answer, "does not fit: %s", named->why);
         }
-        contradiction_add(out,
-                          (struct contradicting_call){
-                              .client = copy(r->mem, slice_of(named->text, named->place_len)),
-                              .member = "",
-                              .request = named->text + named->place_len +
-                                         strspn(named->text + named->place_len, ": "),
-                              .answer = buf_cstr(&answer),
-                              .sent_ns = named->call,
-                              .answered_ns = named->end,
-                              .wrong = named->wrong,
-                              .witness = r->of_jepsen && !named->wrong && i == 1},
-                          r->mem);
+        contradiction_add(
+            out,
+            (struct contradicting_call){
+                .client = text_copy_slice(r->mem, slice_of(named->text, named->place_len)),
+                .member = "",
+                .request =
+                    named->text + named->place_len + strspn(named->text + named->place_len, ": "),
+                .answer = buf_cstr(&answer),
+                .sent_ns = named->call,
+                .answered_ns = named->end,
+                .wrong = named->wrong,
+                .witness = r->of_jepsen && !named->wrong && i == 1},
+            r->mem);
     }
 }
 

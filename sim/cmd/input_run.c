@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cmd.h"
 #include "installed.h"
 #include "manifest/chart.h"
@@ -87,7 +88,7 @@ static int open_file(struct input_run *subject, const char *word, struct mem *me
     err = scenario_parse(buf_slice(&text), buf_cstr(&path), &subject->s, &mistakes, &wrong);
     if (err != 0) {
         cmd_say(stderr, "%s%zu error%s; nothing was run\n", buf_cstr(&mistakes), wrong,
-                wrong == 1 ? "" : "s");
+                text_plural(wrong));
         return err;
     }
     subject->seed = subject->s->from.given ? subject->s->from.seed : 1;

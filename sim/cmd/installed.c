@@ -218,9 +218,8 @@ static bool find_groups(struct listing *l, const char *prefix, unsigned depth)
     for (size_t i = 0; i < group.files.names.count && depth > 0; i++) {
         const char *name = group.files.names.items[i];
         if (name[0] != '.' && !is_scenario(name)) {
-            struct buf below = {.mem = l->mem};
-            buf_printf(&below, "%s%s/", prefix, name);
-            (void)find_groups(l, buf_cstr(&below), depth - 1); /* fails for a file */
+            const char *below = text_printf(l->mem, "%s%s/", prefix, name);
+            (void)find_groups(l, below, depth - 1); /* fails for a file */
         }
     }
     return true;

@@ -159,9 +159,9 @@ static void add_recipe(struct issue *it)
         struct slice version = slice_cut(&line, '=');
         buf_printf(&it->out, "* %.*s as the binary `%.*s`\n", (int)version.len,
                    (const char *)version.ptr, (int)name.len, (const char *)name.ptr);
-        struct buf program = {.mem = it->mem};
-        buf_printf(&program, "%.*s=PATH", (int)name.len, (const char *)name.ptr);
-        text_list_add(&inputs.programs, buf_cstr(&program), it->mem);
+        const char *program =
+            text_printf(it->mem, "%.*s=PATH", (int)name.len, (const char *)name.ptr);
+        text_list_add(&inputs.programs, program, it->mem);
     }
     resultdb_run_command("scenario.yaml", run->scenario, run->seed, &inputs, run->verdict,
                          &command);

@@ -24,9 +24,7 @@ struct config {
 
 static const char *path_in(const char *dir, const char *name, struct mem *mem)
 {
-    struct buf path = {.mem = mem};
-    buf_printf(&path, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", name);
-    return buf_cstr(&path);
+    return text_printf(mem, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", name);
 }
 
 bool oci_bundle_is_at(const char *dir, struct mem *mem)
@@ -105,7 +103,7 @@ static const char *string_of(struct config *c, struct json_object *value, const 
         refuse(c, key, "must have only strings, without NUL bytes");
         return "";
     }
-    return mem_strdup(c->mem, text, strlen(text));
+    return text_copy(c->mem, text);
 }
 
 /* Returns "" if it is absent. */
@@ -159,9 +157,8 @@ static void read_env(struct config *c, struct json_object *process, struct app_i
         const char *text = string_of(c, json_object_array_get_idx(list, i), "process.env");
         const size_t len = strcspn(text, "=");
         if (len == 0 || text[len] != '=') {
-            struct buf key = {.mem = c->mem};
-            buf_printf(&key, "process.env[%zu]", i);
-            refuse(c, buf_cstr(&key), "must have the form NAME=VALUE");
+            const char *key = text_printf(c->mem, "process.env[%zu]", i);
+            refuse(c, key, "must have the form NAME=VALUE");
             return;
         }
         const char *name = mem_strdup(c->mem, text, len);

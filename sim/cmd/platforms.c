@@ -2,6 +2,7 @@
 
 #include "app_checksum.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "certificate_date.h"
 #include "chart_inputs.h"
 #include "cmd.h"
@@ -11,24 +12,19 @@
 #include "scenario/date.h"
 #include "server/flags.h"
 
-static const char *copy(struct mem *mem, struct slice text)
-{
-    return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
-}
-
 static int read_flags(struct target *target, struct text_list given, struct buf *why)
 {
     target->flags.items = mem_resize(why->mem, target->flags.items,
                                      (target->flags.count + given.count + 1) * sizeof(struct flag));
     for (size_t k = 0; k < given.count; k++) {
         struct slice value = slice_str(given.items[k]);
-        const char *name = copy(why->mem, slice_cut(&value, '='));
+        const char *name = text_copy_slice(why->mem, slice_cut(&value, '='));
         struct flag *flag = &target->flags.items[target->flags.count++];
         char digits[SERVER_FLAG_DIGITS];
         name += strspn(name, "-");
-        const char *text =
-            server_flag_canonical(name, value.len > 0 ? copy(why->mem, value) : "true", digits);
-        *flag = (struct flag){.name = name, .value = copy(why->mem, slice_str(text))};
+        const char *text = server_flag_canonical(
+            name, value.len > 0 ? text_copy_slice(why->mem, value) : "true", digits);
+        *flag = (struct flag){.name = name, .value = text_copy(why->mem, text)};
         for (size_t i = 0; i <= target->program_count; i++) {
             if (!target_accepts(i == 0 ? target : &target->programs[i - 1], flag, why)) {
                 return ERR_USAGE;
@@ -243,8 +239,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
         text_list_add(&names, "sim", mem);
     }
     if (platforms->count + names.count > max) {
-        cmd_say(stderr, "quorate: --on takes at most %zu platform%s here\n", max,
-                max == 1 ? "" : "s");
+        cmd_say(stderr, "quorate: --on takes at most %zu platform%s here\n", max, text_plural(max));
         return ERR_USAGE;
     }
     for (size_t i = 0; i < names.count; i++) {

@@ -1,5 +1,6 @@
 #include "report_dir.h"
 
+#include "base/text.h"
 #include "report/report.h"
 
 #define SVG_BYTES_MAX ((size_t)256 << 20)
@@ -7,9 +8,7 @@
 static const char *joined(const struct report_dir *d, const char *first, const char *second,
                           const char *third)
 {
-    struct buf text = {.mem = d->why.mem};
-    buf_printf(&text, "%s%s%s", first, second, third);
-    return buf_cstr(&text);
+    return text_printf(d->why.mem, "%s%s%s", first, second, third);
 }
 
 /* A chart is recognised by its script. */

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/each.h"
+#include "base/text.h"
 #include "certificate_date.h"
 #include "cmd.h"
 #include "output_files.h"
@@ -199,15 +200,13 @@ static void run_cases(struct runbook_command *c)
 
 int runbook_command_run(struct runbook_command *c)
 {
-    struct buf page = {.mem = c->mem};
-    struct buf path = {.mem = c->mem};
     struct buf text = {.mem = c->mem};
-    buf_printf(&path, "%s/%s.cases.yaml", c->dir, c->s->name);
-    buf_printf(&page, "%s/%s.html", c->dir, c->s->name);
-    c->cases.path = buf_cstr(&path);
+    const char *path = text_printf(c->mem, "%s/%s.cases.yaml", c->dir, c->s->name);
+    const char *page = text_printf(c->mem, "%s/%s.html", c->dir, c->s->name);
+    c->cases.path = path;
     if (cmd_make_directory(c->dir, c->mem) != 0 ||
         cmd_check_output(c->cases.path, OUTFILE_RUNBOOK_CASES, c->mem) != 0 ||
-        cmd_check_output(buf_cstr(&page), OUTFILE_PAGE, c->mem) != 0) {
+        cmd_check_output(page, OUTFILE_PAGE, c->mem) != 0) {
         return ERR_IO;
     }
     /* The steps of a scenario keep the numbers that `quorate run` gives to commands. */
@@ -223,8 +222,8 @@ int runbook_command_run(struct runbook_command *c)
     }
     buf_clear(&text);
     table_page(c->table, &text);
-    if (cmd_write_output(buf_cstr(&page), OUTFILE_PAGE, &text) == 0) {
-        c->page = buf_cstr(&page);
+    if (cmd_write_output(page, OUTFILE_PAGE, &text) == 0) {
+        c->page = page;
     }
     return 0;
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/json.h"
+#include "base/text.h"
 #include "cmd.h"
 #include "command.h"
 #include "installed.h"
@@ -43,8 +44,7 @@ static void add_name(const char *const *command, struct buf *out)
 static bool is_address(struct slice text, struct mem *mem)
 {
     struct in_addr address;
-    return text.len > 0 &&
-           inet_pton(AF_INET, mem_strdup(mem, (const char *)text.ptr, text.len), &address) == 1;
+    return text.len > 0 && inet_pton(AF_INET, text_copy_slice(mem, text), &address) == 1;
 }
 
 /* Appends NAME, ADDRESS, NAME=ADDRESS or NAME=HOST as the machine with this number. */

@@ -1,6 +1,7 @@
 #include "runbook_states.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "cmd.h"
 #include "command.h"
 #include "shipped/shipped.h"
@@ -28,9 +29,7 @@ int start_state_take(void *into, const char *value)
 
 const char *start_state_path(const struct start_state *state, struct mem *mem)
 {
-    struct buf path = {.mem = mem};
-    buf_printf(&path, "%s/runbook-states/from-%s.yaml", shipped_directory(), state->name);
-    return buf_cstr(&path);
+    return text_printf(mem, "%s/runbook-states/from-%s.yaml", shipped_directory(), state->name);
 }
 
 bool start_state_fits(const struct start_state *state, const struct scenario *machines)

@@ -180,7 +180,7 @@ static void add_changed_files(const struct saved_run *kept, struct mem *mem, str
         const char *fields[3];
         for (size_t i = 0; i < 3; i++) {
             struct slice field = slice_cut(&line, i < 2 ? '=' : '\n');
-            fields[i] = mem_strdup(mem, field.len > 0 ? (const char *)field.ptr : "", field.len);
+            fields[i] = text_copy_slice(mem, field);
         }
         const struct target *program = target_program(kept->target, fields[0]);
         if (program != NULL) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/each.h"
+#include "base/text.h"
 #include "campaign/campaign.h"
 #include "scenario/tree.h"
 #include "suite_file.h"
@@ -64,7 +65,7 @@ static void write_values(const struct run_input *row, struct text_list values, s
     for (size_t i = 0; i < values.count; i++) {
         const struct run_input_value pair = run_input_value_of(row, values.items[i], out->mem);
         const char *text = is_map ? pair.value : run_input_argument(row, values.items[i], out->mem);
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         if (is_map) {
             write_text(out, pair.name);
             buf_add_str(out, ": ");

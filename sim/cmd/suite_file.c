@@ -41,12 +41,7 @@ static const struct option *find_option(const struct command *command, const cha
 
 static bool is_foreign(const char *key)
 {
-    for (size_t i = 0; i < sizeof(foreign_keys) / sizeof(foreign_keys[0]); i++) {
-        if (strcmp(key, foreign_keys[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_among(key, foreign_keys, sizeof(foreign_keys) / sizeof(foreign_keys[0]));
 }
 
 static bool is_key(const char *key, bool is_runbook)
@@ -178,9 +173,7 @@ static void add_pair(struct reading *r, struct suite_entry *e, struct suite_sett
         }
         for (size_t k = 0; k < item->count; k++) {
             struct suite_setting counted = setting;
-            struct buf name = {.mem = r->mem};
-            buf_printf(&name, "%s=%s", setting.name, item->keys[k]->text);
-            counted.name = buf_cstr(&name);
+            counted.name = text_printf(r->mem, "%s=%s", setting.name, item->keys[k]->text);
             add_value(r, e, counted, item->items[k]);
         }
     }

@@ -35,7 +35,7 @@ struct arguments {
 
 static void add_word(struct arguments *all, const char *word)
 {
-    *ARRAY_PUSH(all->mem, all->words) = mem_strdup(all->mem, word, strlen(word));
+    *ARRAY_PUSH(all->mem, all->words) = text_copy(all->mem, word);
 }
 
 /* The items of a map are exact values. Any other text means what it would on the command line. */
@@ -93,13 +93,11 @@ static int open_campaign(const struct suite *suite, struct suite_test *test, str
 static int open_runbook(const struct suite *suite, struct suite_test *test, struct arguments *all)
 {
     struct runbook_command *c = test->runbook = mem_alloc(all->mem, sizeof(*c));
-    struct buf dir = {.mem = all->mem};
     if (runbook_command_parse(c, (int)all->words.count, all->words.items, all->mem) < 0) {
         return ERR_USAGE;
     }
     apply_common(suite, test, &c->line);
-    buf_printf(&dir, "%s/" SUITE_RUNBOOKS "/%s", suite->dir, test->entry->name);
-    c->dir = buf_cstr(&dir);
+    c->dir = text_printf(all->mem, "%s/" SUITE_RUNBOOKS "/%s", suite->dir, test->entry->name);
     c->platforms.given.apps.beside = test->entry->command;
     c->line.options.omits_verdict = true;
     c->cases.seed = suite->line.seeds_given ? suite->line.options.seed_first : c->cases.seed;
@@ -160,9 +158,8 @@ static const char *find_own(const char *name, const char **other, struct mem *me
     static const char *const endings[] = {"", ".yaml", ".yml"};
     const char *found = NULL;
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
-        struct buf path = {.mem = mem};
-        buf_printf(&path, "%s%s", name, endings[i]);
-        const char *own = buf_cstr(&path);
+        const char *path = text_printf(mem, "%s%s", name, endings[i]);
+        const char *own = path;
         /* The binary of a service may have the name of its scenario. */
         const bool is_binary = campaign_yaml_ending(own) == 0 && !shipped_path_is_directory(own) &&
                                access(own, X_OK) == 0;

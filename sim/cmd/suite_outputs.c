@@ -21,9 +21,7 @@
 
 static const char *join(const char *dir, const char *name, struct mem *mem)
 {
-    struct buf path = {.mem = mem};
-    buf_printf(&path, "%s/%s", dir, name);
-    return buf_cstr(&path);
+    return text_printf(mem, "%s/%s", dir, name);
 }
 
 /* Returns the path as seen from the caller's directory. */
@@ -219,9 +217,9 @@ static void annotate_tests(struct suite *suite)
         if (test->junit.len > 0 || test->verdict == VERDICT_PASS) {
             continue;
         }
-        struct buf title = {.mem = suite->mem};
         struct buf text = {.mem = suite->mem};
-        buf_printf(&title, "%s: %s", test->entry->name, verdict_name(test->verdict));
+        const char *title =
+            text_printf(suite->mem, "%s: %s", test->entry->name, verdict_name(test->verdict));
         buf_add_slice(&text, buf_slice(&test->summary));
         buf_add_slice(&text, buf_slice(&test->details));
         annotations_add(&suite->annotations,
@@ -230,7 +228,7 @@ static void annotate_tests(struct suite *suite)
                                              .verdict = test->verdict,
                                              .level = "error",
                                              .fingerprint = test->entry->name,
-                                             .title = buf_cstr(&title),
+                                             .title = title,
                                              .text = buf_cstr(&text)});
     }
 }
@@ -275,7 +273,7 @@ static void write_totals(const struct suite *suite, int code, struct buf *out)
         (*(test->is_elsewhere ? &elsewhere : &counts[test->verdict]))++;
     }
     buf_printf(out, "exit %d (%zu test%s", code, suite->tests.count,
-               suite->tests.count == 1 ? "" : "s");
+               text_plural(suite->tests.count));
     for (enum verdict verdict = 0; verdict < VERDICT_COUNT; verdict++) {
         if (counts[verdict] > 0) {
             buf_printf(out, "%s%zu %s", joint, counts[verdict], verdict_name(verdict));

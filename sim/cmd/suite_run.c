@@ -6,6 +6,7 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "campaign/clock.h"
 #include "cmd.h"
 #include "output/output.h"
@@ -21,7 +22,7 @@ struct turn {
 static void add_count(uint64_t count, const char *noun, struct buf *out)
 {
     campaign_number(count, out);
-    buf_printf(out, " %s%s", noun, count == 1 ? "" : "s");
+    buf_printf(out, " %s%s", noun, text_plural(count));
 }
 
 static void summarize(const struct campaign_totals *totals, const struct campaign_line *line,
@@ -161,9 +162,8 @@ void suite_run(struct suite *suite)
     for (size_t i = 0; i < suite->tests.count; i++) {
         struct suite_test *test = &suite->tests.items[i];
         const int64_t now_ns = campaign_clock_ns();
-        struct buf label = {.mem = suite->mem};
-        buf_printf(&label, "[%zu/%zu] %s", i + 1, suite->tests.count, test->entry->name);
-        turn.label = buf_cstr(&label);
+        turn.label =
+            text_printf(suite->mem, "[%zu/%zu] %s", i + 1, suite->tests.count, test->entry->name);
         turn.left_ns = limit_ns > 0 ? limit_ns - (now_ns - start_ns) : 0;
         turn.tests_left = suite->tests.count - i;
         buf_clear(&test->summary);

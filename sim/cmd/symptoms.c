@@ -110,18 +110,15 @@ static int by_score(const void *a, const void *b, void *unused)
 static struct matches find_matches(const char *words, struct mem *mem)
 {
     struct matches all = {0};
-    struct buf folder = {.mem = mem};
     struct directory_names list;
-    buf_printf(&folder, "%s/questions", shipped_directory());
-    (void)shipped_list(buf_cstr(&folder), mem, &list);
+    const char *folder = text_printf(mem, "%s/questions", shipped_directory());
+    (void)shipped_list(folder, mem, &list);
     for (size_t i = 0; i < list.names.count; i++) {
         const char *file = list.names.items[i];
         size_t ending = campaign_yaml_ending(file);
-        struct buf path = {.mem = mem};
-        buf_printf(&path, "%s/%s", buf_cstr(&folder), file);
+        const char *path = text_printf(mem, "%s/%s", folder, file);
         const char *name = mem_strdup(mem, file, strlen(file) - ending);
-        struct match m =
-            ending > 0 ? match_file(buf_cstr(&path), name, words, mem) : (struct match){0};
+        struct match m = ending > 0 ? match_file(path, name, words, mem) : (struct match){0};
         if (m.score > 0) {
             *ARRAY_PUSH(mem, all) = m;
         } else {
@@ -134,16 +131,14 @@ static struct matches find_matches(const char *words, struct mem *mem)
 
 static const char *command_of(const struct match *m, struct mem *mem)
 {
-    struct buf command = {.mem = mem};
     bool upgrades = false;
     for (const struct scenario *s = m->s; s != NULL; s = s->next) {
         for (size_t i = 0; i < s->step_count; i++) {
             upgrades = upgrades || s->steps[i].action.program != NULL;
         }
     }
-    buf_printf(&command, "quorate run questions/%s --brief --on sim:etcd%s", m->name,
-               upgrades ? "=OLD --program new=NEW" : "");
-    return buf_cstr(&command);
+    return text_printf(mem, "quorate run questions/%s --brief --on sim:etcd%s", m->name,
+                       upgrades ? "=OLD --program new=NEW" : "");
 }
 
 static void write_text(const struct matches *all, struct buf *out)
@@ -226,10 +221,10 @@ bool symptoms_explain(struct slice text, const struct symptom_log *log, bool jso
         if (has_log) {
             write_log(log, all.count > 0, out);
         } else if (cause->text != NULL && all.count == 0) {
-            struct buf fix = {.mem = out->mem};
-            buf_printf(&fix, "On the member that logs this, %s.", cause->fix);
+            const char *fix =
+                text_printf(out->mem, "On the member that logs this, %s.", cause->fix);
             write_paragraph(out, "cause      ", cause->text);
-            write_paragraph(out, "answer     ", buf_cstr(&fix));
+            write_paragraph(out, "answer     ", fix);
         }
         write_text(&all, out);
     }

@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "cmd.h"
 
 #define SHIFT_BYTES 1234567
@@ -53,42 +54,31 @@ void twice_answer(uint64_t hash, uint64_t events, const char *fingerprint)
             strcmp(fingerprint, STUCK) == 0);
 }
 
-__attribute__((format(printf, 2, 3))) static char *word_of(struct mem *mem, const char *format, ...)
-{
-    struct buf text = {.mem = mem};
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    (void)buf_cstr(&text);
-    return (char *)text.ptr;
-}
-
 /* Returns the command line of a process that repeats the run. */
 static char **arguments_of(const struct twice_run *a, bool other, uint64_t events, bool trace,
                            struct mem *mem)
 {
     ARRAY(char *) words = {0};
-    char *const first[] = {word_of(mem, "quorate"), word_of(mem, "run"),
-                           word_of(mem, "%s%s", a->path[0] == '-' ? "./" : "", a->path),
-                           word_of(mem, "--seed=%llu", (unsigned long long)a->seed),
-                           word_of(mem, "--answer=%llu,%d,%d", (unsigned long long)events,
-                                   other ? SHIFT_BYTES : 0, other ? FILL : -1)};
+    char *const first[] = {text_printf(mem, "quorate"), text_printf(mem, "run"),
+                           text_printf(mem, "%s%s", a->path[0] == '-' ? "./" : "", a->path),
+                           text_printf(mem, "--seed=%llu", (unsigned long long)a->seed),
+                           text_printf(mem, "--answer=%llu,%d,%d", (unsigned long long)events,
+                                       other ? SHIFT_BYTES : 0, other ? FILL : -1)};
     for (size_t i = 0; i < COUNT(first); i++) {
         *ARRAY_PUSH(mem, words) = first[i];
     }
     if (a->only != NULL) {
-        *ARRAY_PUSH(mem, words) = word_of(mem, "--case=%s", a->only);
+        *ARRAY_PUSH(mem, words) = text_printf(mem, "--case=%s", a->only);
     }
     if (trace) {
-        *ARRAY_PUSH(mem, words) = word_of(mem, "--trace");
+        *ARRAY_PUSH(mem, words) = text_printf(mem, "--trace");
     }
     if (a->inputs.on == NULL) { /* without --on, `run` rejects more scenarios */
-        *ARRAY_PUSH(mem, words) = word_of(mem, "--on=sim");
+        *ARRAY_PUSH(mem, words) = text_printf(mem, "--on=sim");
     }
     const struct text_list options = run_inputs_arguments(&a->inputs, mem);
     for (size_t i = 0; i < options.count; i++) {
-        *ARRAY_PUSH(mem, words) = word_of(mem, "%s", options.items[i]);
+        *ARRAY_PUSH(mem, words) = text_printf(mem, "%s", options.items[i]);
     }
     *ARRAY_PUSH(mem, words) = NULL;
     return words.items;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 
 static int by_name(const void *a, const void *b)
 {
@@ -34,7 +35,7 @@ static void take_segment(struct wal_dir *dir, const char *name)
     dir->segments =
         mem_resize(dir->mem, dir->segments, (dir->segment_count + 1) * sizeof(*dir->segments));
     struct wal_file *file = &dir->segments[dir->segment_count++];
-    *file = (struct wal_file){.name = mem_strdup(dir->mem, name, strlen(name))};
+    *file = (struct wal_file){.name = text_copy(dir->mem, name)};
     file->known = wal_parse_name(name, &file->is);
 }
 
@@ -45,7 +46,7 @@ static void take_snap(struct wal_dir *dir, const char *name)
         return;
     }
     dir->snaps = mem_resize(dir->mem, dir->snaps, (dir->snap_count + 1) * sizeof(char *));
-    dir->snaps[dir->snap_count++] = mem_strdup(dir->mem, name, strlen(name));
+    dir->snaps[dir->snap_count++] = text_copy(dir->mem, name);
 }
 
 static int list(struct wal_dir *dir, const char *path, void (*take)(struct wal_dir *, const char *))

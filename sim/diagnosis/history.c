@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "history.h"
 
 #define ALWAYS_SHOWN 3 /* of each clue that every page has */
@@ -52,7 +53,7 @@ struct history_item *history_note(struct history *h, enum clue clue, int64_t tim
 void history_leave_out(struct history *h, size_t count, const char *what, const char *whose)
 {
     if (count > 0) {
-        buf_printf(&h->left_out, "%s%s%s%s (%zu)", h->left_out.len > 0 ? ", " : "", what,
+        buf_printf(&h->left_out, "%s%s%s%s (%zu)", text_comma(h->left_out.len), what,
                    whose != NULL ? " of " : "", whose != NULL ? whose : "", count);
     }
 }

@@ -1,5 +1,6 @@
 /* Chooses the calls that belong to a failure. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "history.h"
 #include "journal/call_parts.h"
 #include "journal/responder.h"
@@ -186,7 +187,7 @@ static void write_stream(struct history *h, const struct call *call)
     if (created != 0) {
         buf_printf(&h->text, "created at revision %lld, ", (long long)created);
     }
-    buf_printf(&h->text, "%zu event%s by revision %lld", events, events == 1 ? "" : "s",
+    buf_printf(&h->text, "%zu event%s by revision %lld", events, text_plural(events),
                (long long)revision);
     if (events > 0) {
         buf_add_str(&h->text, ", the last at ");

@@ -2,6 +2,7 @@
  * instance that failed; whether one of them caused the failure is for the reader to decide. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "history.h"
 
 #define LOSSES_SHOWN 3 /* of leases, and of watches */
@@ -75,7 +76,7 @@ static void add_requests(struct history *h, const struct instance_view *instance
     const struct fate fate = fate_of(instance, until_ns);
     if (fate.failed != NULL) {
         buf_printf(&h->text, "%s: first of %zu unserved request%s since then: ", instance->name,
-                   fate.failures, fate.failures == 1 ? "" : "s");
+                   fate.failures, text_plural(fate.failures));
         if (fate.served == NULL) {
             buf_clear(&h->text);
             buf_printf(&h->text, "%s was never served; its first request: ", instance->name);

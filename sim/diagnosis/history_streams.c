@@ -1,4 +1,5 @@
 /* Chooses the messages of streams that belong to a failure. */
+#include "base/text.h"
 #include "history.h"
 #include "pb/rpc.pb-c.h"
 
@@ -144,7 +145,7 @@ static void add_silence(struct history *h)
     if (writes > 0 && h->room[CLUE_READER] > 0) {
         buf_printf(&h->text, "%s gets nothing on its stream until ", stream->route->client->name);
         format_time(h->journal, to_ns, &h->text);
-        buf_printf(&h->text, ", during %zu write%s of the key", writes, writes == 1 ? "" : "s");
+        buf_printf(&h->text, ", during %zu write%s of the key", writes, text_plural(writes));
         history_note(h, CLUE_READER, from_ns);
     }
 }

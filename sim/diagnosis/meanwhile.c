@@ -1,4 +1,5 @@
 /* What has happened to the cluster between the calls of a proof, and the faults in force. */
+#include "base/text.h"
 #include "journal/incident.h"
 #include "scene.h"
 
@@ -134,7 +135,7 @@ const char *scene_meanwhile(const struct scene *scene)
     scene_write_faults(scene, &in_force);
     if (faults > 0) {
         buf_printf(&text, "%s%zu fault%s in the cluster", text.len > 0 ? "; " : "", faults,
-                   faults == 1 ? "" : "s");
+                   text_plural(faults));
     } else if (in_force.len > 0) {
         buf_printf(&text, "%s%s", text.len > 0 ? "; " : "", buf_cstr(&in_force));
     }

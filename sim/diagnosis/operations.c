@@ -26,11 +26,9 @@ static void flatten(struct operations *ops, const Etcdserverpb__TxnRequest *txn,
     for (size_t i = 0; i < txn->n_success + txn->n_failure; i++) {
         bool succeeds = i < txn->n_success;
         size_t at = succeeds ? i : i - txn->n_success;
-        struct buf path = {.mem = ops->mem};
-        buf_printf(&path, "%s%s%s[%zu]", above, *above != '\0' ? "." : "",
-                   succeeds ? "success" : "failure", at);
-        struct operation o = {.path = buf_cstr(&path),
-                              .op = (succeeds ? txn->success : txn->failure)[at]};
+        const char *path = text_printf(ops->mem, "%s%s%s[%zu]", above, *above != '\0' ? "." : "",
+                                       succeeds ? "success" : "failure", at);
+        struct operation o = {.path = path, .op = (succeeds ? txn->success : txn->failure)[at]};
         if (o.op->request_case == OP(TXN)) {
             flatten(ops, o.op->request_txn, o.path);
         } else if (o.op->request_case == OP(PUT)) {

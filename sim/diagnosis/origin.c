@@ -1,15 +1,7 @@
 /* Chooses the inquiry for a failure. */
 #include "origin.h"
 
-const char *inquiry_text(const struct inquiry *q, const char *format, ...)
-{
-    struct buf text = {.mem = q->scene->mem};
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    return buf_cstr(&text);
-}
+#include "base/text.h"
 
 const char *inquiry_time(const struct inquiry *q, int64_t time_ns)
 {
@@ -115,8 +107,8 @@ static void complete(struct inquiry *q)
                      : "the run does not show which member caused it";
     }
     if (never_began(q->journal) && !journal_can(q->journal, SEES_EVENTS)) {
-        o->why = inquiry_text(q, "%s; the run ended at 0s, while the cluster was first starting",
-                              o->why);
+        o->why = text_printf(
+            q->scene->mem, "%s; the run ended at 0s, while the cluster was first starting", o->why);
     }
 }
 

@@ -1,5 +1,6 @@
 /* The origin of a failure that an instance of an application has reported.
  * The instance that notices wrong data need not be the one that has caused it. */
+#include "base/text.h"
 #include "origin.h"
 
 #define CALLS_BEFORE 3 /* of an instance, among which a failed one may have led to its error */
@@ -65,20 +66,20 @@ static void tell_fate(struct inquiry *q, int64_t time_ns)
     int64_t from_ns = o->from_ns != 0 ? o->from_ns : time_ns;
     if (fate.lease != NULL) {
         from_ns = MIN(from_ns, fate.lease->time_ns);
-        o->why = inquiry_text(
-            q, "%s; its lease had expired or been revoked at %s, and it got no new one", o->why,
-            inquiry_time(q, fate.lease->time_ns));
+        o->why = text_printf(
+            q->scene->mem, "%s; its lease had expired or been revoked at %s, and it got no new one",
+            o->why, inquiry_time(q, fate.lease->time_ns));
     }
     if (fate.watch != NULL) {
         from_ns = MIN(from_ns, fate.watch->time_ns);
-        o->why = inquiry_text(q, "%s; its last watch had been canceled at %s", o->why,
-                              inquiry_time(q, fate.watch->time_ns));
+        o->why = text_printf(q->scene->mem, "%s; its last watch had been canceled at %s", o->why,
+                             inquiry_time(q, fate.watch->time_ns));
     }
     if (fate.failed != NULL && fate.served != NULL) {
         from_ns = MIN(from_ns, fate.failed->sent_ns);
-        o->why = inquiry_text(q, "%s; it was last served at %s, and %zu request%s failed since",
-                              o->why, inquiry_time(q, fate.served->end_ns), fate.failures,
-                              fate.failures == 1 ? "" : "s");
+        o->why = text_printf(
+            q->scene->mem, "%s; it was last served at %s, and %zu request%s failed since", o->why,
+            inquiry_time(q, fate.served->end_ns), fate.failures, text_plural(fate.failures));
     }
     if (fate.lease != NULL || fate.watch != NULL || (fate.failed != NULL && fate.served != NULL)) {
         o->from_ns = o->acted_ns = from_ns;
@@ -100,8 +101,8 @@ void inquire_instance(struct inquiry *q)
     if (failed != NULL && q->origin.why != NULL) {
         q->origin.from_ns = failed->sent_ns;
         q->origin.why =
-            inquiry_text(q, "%s after its %s at %s had failed", q->origin.why,
-                         call_method_name(failed->method), inquiry_time(q, failed->sent_ns));
+            text_printf(q->scene->mem, "%s after its %s at %s had failed", q->origin.why,
+                        call_method_name(failed->method), inquiry_time(q, failed->sent_ns));
     } else if (q->origin.why != NULL) {
         tell_fate(q, time_ns);
     }
@@ -110,7 +111,8 @@ void inquire_instance(struct inquiry *q)
         q->origin.culprit = NULL;
         q->origin.acted_ns = time_ns;
         q->origin.from_ns = MIN(shared_ns, q->origin.from_ns != 0 ? q->origin.from_ns : time_ns);
-        q->origin.why = inquiry_text(q, "%s %s; the data that it saw may be another instance's",
-                                     f->instance, q->origin.why != NULL ? q->origin.why : "failed");
+        q->origin.why =
+            text_printf(q->scene->mem, "%s %s; the data that it saw may be another instance's",
+                        f->instance, q->origin.why != NULL ? q->origin.why : "failed");
     }
 }

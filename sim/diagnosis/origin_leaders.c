@@ -1,5 +1,6 @@
 /* The origin of several leaders among the instances of an application: either the earlier one has
  * led for too long, or the later one has begun too early. */
+#include "base/text.h"
 #include "journal/call_parts.h"
 #include "origin.h"
 #include "pb/rpc.pb-c.h"
@@ -93,20 +94,20 @@ void inquire_leaders(struct inquiry *q)
         o->culprit = deletion->route->client->name;
         o->from_ns = deletion->sent_ns;
         o->to_ns = MIN(o->to_ns, o->from_ns + OVERLAP_SHOWN_NS);
-        o->why = inquiry_text(q, "deleted the key of the leader %s at %s; %s took over", old_name,
-                              inquiry_time(q, deletion->end_ns), new_name);
+        o->why = text_printf(q->scene->mem, "deleted the key of the leader %s at %s; %s took over",
+                             old_name, inquiry_time(q, deletion->end_ns), new_name);
     } else if (lease_ns != NEVER_NS &&
                lease_ns <= o->from_ns + q->journal->oracle.timeouts.election_ns / 10) {
         o->culprit = old_name;
-        o->why =
-            inquiry_text(q, "kept leading after its lease had expired at about %s; %s took over",
-                         inquiry_time(q, lease_ns), new_name);
+        o->why = text_printf(q->scene->mem,
+                             "kept leading after its lease had expired at about %s; %s took over",
+                             inquiry_time(q, lease_ns), new_name);
         o->from_ns = MIN(o->from_ns, MAX(lease_ns, o->from_ns - CLOSE_NS));
     } else if (lease_ns != NEVER_NS) {
-        o->why =
-            inquiry_text(q, "%s began to lead while %s led, whose lease was valid until about %s",
-                         new_name, old_name, inquiry_time(q, lease_ns));
+        o->why = text_printf(q->scene->mem,
+                             "%s began to lead while %s led, whose lease was valid until about %s",
+                             new_name, old_name, inquiry_time(q, lease_ns));
     } else {
-        o->why = inquiry_text(q, "%s began to lead while %s led", new_name, old_name);
+        o->why = text_printf(q->scene->mem, "%s began to lead while %s led", new_name, old_name);
     }
 }

@@ -1,4 +1,5 @@
 /* The origin of a lease that has expired too early or too late. */
+#include "base/text.h"
 #include "origin.h"
 #include "pb/rpc.pb-c.h"
 #include "rafthttp/message_log.h"
@@ -35,10 +36,10 @@ static bool blame_proposer(struct inquiry *q)
                 strcmp(inquiry_name(q, led->member), m->sender) == 0) {
                 q->origin.acted_ns = m->sent_ns;
                 inquiry_blame(q, led->member,
-                              inquiry_text(q,
-                                           "had been the leader, and at %s forwarded to %s a "
-                                           "proposal that no client had sent",
-                                           inquiry_time(q, m->sent_ns), m->receiver));
+                              text_printf(q->scene->mem,
+                                          "had been the leader, and at %s forwarded to %s a "
+                                          "proposal that no client had sent",
+                                          inquiry_time(q, m->sent_ns), m->receiver));
                 return true;
             }
         }
@@ -67,9 +68,9 @@ static void inquire_late_lease(struct inquiry *q, size_t leader, int64_t elected
     const int64_t due_ns = MAX(q->origin.from_ns, elected_ns + election_ns) + ttl_ns(q);
     const char *why = "was the leader, and so decided when the lease expired";
     if (ttl_ns(q) != 0 && due_ns < q->scene->failed_ns) {
-        why = inquiry_text(q,
-                           "had been the leader since %s, and did not revoke the lease at about %s",
-                           inquiry_time(q, elected_ns), inquiry_time(q, due_ns));
+        why = text_printf(q->scene->mem,
+                          "had been the leader since %s, and did not revoke the lease at about %s",
+                          inquiry_time(q, elected_ns), inquiry_time(q, due_ns));
         q->origin.from_ns = q->origin.acted_ns = due_ns;
         q->origin.to_ns = MIN(q->scene->failed_ns, due_ns + CLOSE_NS);
     }
@@ -112,10 +113,10 @@ void inquire_lease(struct inquiry *q)
         inquiry_blame(q, last, "was the leader, and so decided when the lease expired");
     } else if (last != SIZE_MAX) {
         q->origin.members |= bit(last);
-        q->origin.why = inquiry_text(q,
-                                     "%s was elected at %s, which renews all leases, but this one "
-                                     "was then reported as expired",
-                                     inquiry_name(q, last), inquiry_time(q, elected_ns));
+        q->origin.why = text_printf(q->scene->mem,
+                                    "%s was elected at %s, which renews all leases, but this one "
+                                    "was then reported as expired",
+                                    inquiry_name(q, last), inquiry_time(q, elected_ns));
     } else {
         q->origin.why = "the leader revokes leases, but the leader changed in this time";
     }

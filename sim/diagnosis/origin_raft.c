@@ -1,4 +1,5 @@
 /* The origin of a violation of Raft's rules, and of the failures that follow from one. */
+#include "base/text.h"
 #include "origin.h"
 
 /* True if the member that shows such a violation may only be the victim of another one. */
@@ -63,8 +64,8 @@ static void blame_actor(struct inquiry *q, const struct invariants_violation *v)
     const int64_t reload_ns =
         spans_reloads(v) ? inquiry_last_reload(q, v->actor, v->time_ns, &reload) : NEVER_NS;
     const char *why = v == q->f->violation ? "broke the rule"
-                                           : inquiry_text(q, "broke %s at %s", v->rule->id,
-                                                          inquiry_time(q, v->time_ns));
+                                           : text_printf(q->scene->mem, "broke %s at %s",
+                                                         v->rule->id, inquiry_time(q, v->time_ns));
     q->origin.from_ns = q->origin.acted_ns = v->time_ns;
     if (v->rule == rule_at(RULE_MESSAGE_ANSWERED)) {
         q->origin.from_ns -= CLOSE_NS; /* the rule waits for some rounds of messages */
@@ -73,8 +74,9 @@ static void blame_actor(struct inquiry *q, const struct invariants_violation *v)
         inquiry_note_reload(q, v->actor, reload_ns, v->time_ns);
     }
     inquiry_blame(q, v->actor,
-                  reload_ns != NEVER_NS ? inquiry_text(q, "%s; before that, %s", why, reload)
-                                        : why);
+                  reload_ns != NEVER_NS
+                      ? text_printf(q->scene->mem, "%s; before that, %s", why, reload)
+                      : why);
 }
 
 /* Two members that apply the same entries alike can only differ by what one of them has loaded. */
@@ -94,7 +96,8 @@ static void inquire_states(struct inquiry *q, const struct invariants_violation 
         reloaded = count == 1 ? reloaded : v->actor;
         q->origin.from_ns = inquiry_last_reload(q, reloaded, v->time_ns, &words);
         q->origin.from_ns = q->origin.from_ns != NEVER_NS ? q->origin.from_ns : v->time_ns;
-        inquiry_blame(q, reloaded, inquiry_text(q, "has a different state after %s", words));
+        inquiry_blame(q, reloaded,
+                      text_printf(q->scene->mem, "has a different state after %s", words));
     }
 }
 
@@ -115,8 +118,8 @@ bool inquire_raft(struct inquiry *q)
         inquire_states(q, own);
     } else if (own != NULL) {
         q->origin.members = bit(own->actor);
-        q->origin.why = inquiry_text(
-            q, "%s leads, but the error may be that of a voter or of an earlier leader",
+        q->origin.why = text_printf(
+            q->scene->mem, "%s leads, but the error may be that of a voter or of an earlier leader",
             inquiry_name(q, own->actor));
     }
     return root != NULL || own != NULL;

@@ -1,5 +1,6 @@
 /* The moments at which a member replaces its state, by a restart or by a snapshot of the leader.
  * Many failures begin there, and show later. */
+#include "base/text.h"
 #include "journal/incident.h"
 #include "origin.h"
 
@@ -24,9 +25,9 @@ int64_t inquiry_last_reload(const struct inquiry *q, size_t member, int64_t time
     if (last_ns == NEVER_NS) {
         return NEVER_NS;
     }
-    *words = inquiry_text(q, "it %s at %s",
-                          last_ns == snapshot_ns ? "installed a snapshot" : "went down",
-                          inquiry_time(q, last_ns));
+    *words = text_printf(q->scene->mem, "it %s at %s",
+                         last_ns == snapshot_ns ? "installed a snapshot" : "went down",
+                         inquiry_time(q, last_ns));
     return last_ns;
 }
 
@@ -96,9 +97,10 @@ void inquire_exit(struct inquiry *q, size_t member)
     if (reload_ns != NEVER_NS && time_ns - loading_ns(q, member, reload_ns) < STARTUP_NS) {
         const bool is_restart = last_exit_ns(q->journal, member, time_ns) == reload_ns;
         inquiry_begin_at_reload(q, member, reload_ns, time_ns);
-        verb = is_restart ? inquiry_text(q, "%s soon after its restart; it had gone down at %s",
-                                         verb, inquiry_time(q, reload_ns))
-                          : inquiry_text(q, "%s soon after %s", verb, reload);
+        verb = is_restart
+                   ? text_printf(q->scene->mem, "%s soon after its restart; it had gone down at %s",
+                                 verb, inquiry_time(q, reload_ns))
+                   : text_printf(q->scene->mem, "%s soon after %s", verb, reload);
     }
     inquiry_blame(q, member, verb);
 }

@@ -1,4 +1,5 @@
 /* The origin of a wrong response. */
+#include "base/text.h"
 #include "journal/call_parts.h"
 #include "origin.h"
 #include "rafthttp/message_log.h"
@@ -77,17 +78,17 @@ static const char *read_index_words(const struct inquiry *q, const struct call *
         }
     }
     if (asked != NULL && told != NULL && told->message.context == asked->message.context) {
-        return inquiry_text(q, "%s had given it the read index %llu", told->sender,
-                            (unsigned long long)told->message.index);
+        return text_printf(q->scene->mem, "%s had given it the read index %llu", told->sender,
+                           (unsigned long long)told->message.index);
     }
     const char *words = asked != NULL ? "it did not wait for the read index that it had asked for"
                                       : "it asked for no read index after the call";
     if (told == NULL || told->received_ns < call->sent_ns - CLOSE_NS) {
         return words;
     }
-    return inquiry_text(q, "%s, and at %s had received the read index %llu for an earlier request",
-                        words, inquiry_time(q, told->received_ns),
-                        (unsigned long long)told->message.index);
+    return text_printf(
+        q->scene->mem, "%s, and at %s had received the read index %llu for an earlier request",
+        words, inquiry_time(q, told->received_ns), (unsigned long long)told->message.index);
 }
 
 /* Returns when the call that the response contradicts was sent. */
@@ -108,12 +109,12 @@ static void blame_responder(struct inquiry *q, const struct call *call, size_t m
     const char *why = q->f->verdict == VERDICT_STALLED ? "did not serve the call in time"
                                                        : "sent the wrong response";
     if (is_read && known == member && newest != SIZE_MAX && newest != member) {
-        why = inquiry_text(q, "%s as a deposed leader, after %s had been elected", why,
-                           inquiry_name(q, newest));
+        why = text_printf(q->scene->mem, "%s as a deposed leader, after %s had been elected", why,
+                          inquiry_name(q, newest));
     } else if (is_read && known != member && journal_can(q->journal, SEES_ROLES)) {
         const char *read_index = read_index_words(q, call, member);
-        why = inquiry_text(q, "%s while it was not the leader%s%s", why,
-                           read_index != NULL ? "; " : "", read_index != NULL ? read_index : "");
+        why = text_printf(q->scene->mem, "%s while it was not the leader%s%s", why,
+                          read_index != NULL ? "; " : "", read_index != NULL ? read_index : "");
     }
     const int64_t reload_ns = inquiry_last_reload(q, member, q->scene->failed_ns, &reload);
     if (reload_ns >= witness_ns(q)) {
@@ -122,7 +123,7 @@ static void blame_responder(struct inquiry *q, const struct call *call, size_t m
         } else {
             inquiry_note_reload(q, member, reload_ns, call->sent_ns);
         }
-        why = inquiry_text(q, "%s; %s", why, reload);
+        why = text_printf(q->scene->mem, "%s; %s", why, reload);
     }
     inquiry_blame(q, member, why);
 }
@@ -184,9 +185,9 @@ void inquire_response(struct inquiry *q)
     if (repeated != NULL) {
         q->origin.from_ns = q->origin.acted_ns = repeated->sent_ns;
         q->origin.members |= bit(member_of(q, repeated));
-        q->origin.why =
-            inquiry_text(q, "the client sent the write once, to %s, and it took effect twice",
-                         inquiry_name(q, member_of(q, repeated)));
+        q->origin.why = text_printf(
+            q->scene->mem, "the client sent the write once, to %s, and it took effect twice",
+            inquiry_name(q, member_of(q, repeated)));
     } else if (is_of_client(q->f)) {
         q->origin.why = "the rule is about the client or its proxy";
     } else if (lost != NULL && (lost == call || !has_reloaded_alone(q, member, lost))) {

@@ -1,4 +1,5 @@
 /* The origin of a difference between the states of members, which polls or the audit have found. */
+#include "base/text.h"
 #include "journal/call_parts.h"
 #include "journal/member_state.h"
 #include "origin.h"
@@ -124,9 +125,10 @@ void inquire_divergence(struct inquiry *q)
     }
     const char *why =
         odd == d->skipped_by
-            ? inquiry_text(q, "lacks a write that %s applied", inquiry_name(q, d->applied_by))
-            : inquiry_text(q, "has a higher revision than %s after the same entries",
-                           inquiry_name(q, d->skipped_by));
+            ? text_printf(q->scene->mem, "lacks a write that %s applied",
+                          inquiry_name(q, d->applied_by))
+            : text_printf(q->scene->mem, "has a higher revision than %s after the same entries",
+                          inquiry_name(q, d->skipped_by));
     const char *reload = NULL;
     const size_t other = odd == d->skipped_by ? d->applied_by : d->skipped_by;
     const bool is_narrowed = !d->explains && narrow_by_polls(q, odd, other);
@@ -137,7 +139,7 @@ void inquire_divergence(struct inquiry *q)
     }
     if (!d->explains && reload_ns != NEVER_NS) {
         inquiry_narrow_to_reload(q, odd, reload_ns);
-        why = inquiry_text(q, "%s; %s", why, reload);
+        why = text_printf(q->scene->mem, "%s; %s", why, reload);
     } else if (is_narrowed) {
         /* Polls are recorded only when they show a change. */
         if (last_poll_ns(q, odd, q->origin.to_ns) == q->origin.from_ns) {
@@ -149,7 +151,7 @@ void inquire_divergence(struct inquiry *q)
             const int64_t from_ns = q->origin.from_ns;
             inquiry_begin_at_reload(q, odd, reload_ns, q->origin.to_ns);
             q->origin.from_ns = from_ns;
-            why = inquiry_text(q, "%s; before that, %s", why, reload);
+            why = text_printf(q->scene->mem, "%s; before that, %s", why, reload);
         }
     }
     inquiry_blame(q, odd, why);
@@ -210,8 +212,8 @@ static size_t find_differing_member(struct inquiry *q)
     }
     if (__builtin_popcountll(reloaded) == 1 && (named == SIZE_MAX || reloaded != bit(named))) {
         q->origin.culprit = NULL;
-        q->origin.why = inquiry_text(
-            q,
+        q->origin.why = text_printf(
+            q->scene->mem,
             "they differ, and only %s has restarted or installed a snapshot since the last change",
             inquiry_name(q, (size_t)__builtin_ctzll(reloaded)));
         return SIZE_MAX;
@@ -240,7 +242,7 @@ void inquire_audit(struct inquiry *q)
             : NEVER_NS;
     if (member != SIZE_MAX) {
         inquiry_blame(q, member,
-                      reload != NULL ? inquiry_text(q, "%s; %s", q->origin.why, reload)
+                      reload != NULL ? text_printf(q->scene->mem, "%s; %s", q->origin.why, reload)
                                      : q->origin.why);
     }
     if (q->f->row == rule_at(RULE_AUDIT_RESTART)) {
@@ -266,12 +268,13 @@ bool inquire_configurations(struct inquiry *q, const struct journal *then, size_
         }
         const char *reload = NULL;
         const int64_t reload_ns = inquiry_last_reload(q, i, q->origin.to_ns, &reload);
-        const char *why = inquiry_text(
-            q, "has applied the same entries as the leader %s, but has a different configuration",
+        const char *why = text_printf(
+            q->scene->mem,
+            "has applied the same entries as the leader %s, but has a different configuration",
             inquiry_name(q, leader));
         if (reload_ns != NEVER_NS) {
             inquiry_narrow_to_reload(q, i, reload_ns);
-            why = inquiry_text(q, "%s; %s", why, reload);
+            why = text_printf(q->scene->mem, "%s; %s", why, reload);
         }
         q->origin.members |= bit(leader);
         inquiry_blame(q, i, why);

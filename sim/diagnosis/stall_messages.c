@@ -1,4 +1,5 @@
 /* Searches the Raft messages of a stall for the member that does not do its part. */
+#include "base/text.h"
 #include "origin.h"
 #include "rafthttp/message_log.h"
 
@@ -142,12 +143,12 @@ static int64_t last_append_ns(const struct inquiry *q, size_t a, size_t b, const
             member_named(q->journal, m->receiver) == b) {
             const struct role_change *role = role_at(q->journal, a, q->origin.to_ns);
             if (role != NULL && role->role == OBS_LEADER && role->time_ns > m->sent_ns) {
-                *words =
-                    inquiry_text(q, " since its election at %s", inquiry_time(q, role->time_ns));
+                *words = text_printf(q->scene->mem, " since its election at %s",
+                                     inquiry_time(q, role->time_ns));
                 return role->time_ns;
             }
-            *words = inquiry_text(q, " since its %s at %s", etcd_message_name(&m->message),
-                                  inquiry_time(q, m->sent_ns));
+            *words = text_printf(q->scene->mem, " since its %s at %s",
+                                 etcd_message_name(&m->message), inquiry_time(q, m->sent_ns));
             return m->sent_ns;
         }
     }
@@ -171,36 +172,37 @@ static bool inquire_pair(struct inquiry *q, const struct flows *flows, size_t a,
     if (!flows->has_leader && out->vote_requests.count >= REPEATED && back->vote_responses == 0) {
         narrow_to_requests(q, &out->vote_requests);
         inquiry_blame(q, b,
-                      inquiry_text(q, "received %zu vote requests from %s, and responded to none",
-                                   out->vote_requests.count, name));
+                      text_printf(q->scene->mem,
+                                  "received %zu vote requests from %s, and responded to none",
+                                  out->vote_requests.count, name));
     } else if (!flows->has_leader && out->vote_requests.count >= REPEATED && back->grants == 0 &&
                back->vote_requests.count == 0) {
         narrow_to_requests(q, &out->vote_requests);
         inquiry_blame(
             q, b,
-            inquiry_text(q,
-                         "refused its vote to %s %zu times, and did not start an election itself",
-                         name, back->vote_responses));
+            text_printf(q->scene->mem,
+                        "refused its vote to %s %zu times, and did not start an election itself",
+                        name, back->vote_responses));
     } else if (out->appends.count >= REPEATED && back->append_responses == 0) {
         narrow_to_requests(q, &out->appends);
         inquiry_blame(q, b,
-                      inquiry_text(q,
-                                   "received %zu appends from the leader %s, and responded to none",
-                                   out->appends.count, name));
+                      text_printf(q->scene->mem,
+                                  "received %zu appends from the leader %s, and responded to none",
+                                  out->appends.count, name));
     } else if (out->appends_sent == 0 && back->heartbeat_responses >= REPEATED &&
                leader_at(q->journal, q->origin.to_ns) == a &&
                (out->commit < highest_commit(q, flows, a) || out->commit == 0)) {
         q->origin.from_ns = q->origin.acted_ns = last_append_ns(q, a, b, &since);
         q->origin.to_ns = MIN(q->origin.to_ns, q->origin.from_ns + CLOSE_NS);
         inquiry_blame(q, a,
-                      inquiry_text(q,
-                                   "leads, and has sent neither entries nor a snapshot to %s%s, "
-                                   "although %s is behind and responds to heartbeats",
-                                   inquiry_name(q, b), since, inquiry_name(q, b)));
+                      text_printf(q->scene->mem,
+                                  "leads, and has sent neither entries nor a snapshot to %s%s, "
+                                  "although %s is behind and responds to heartbeats",
+                                  inquiry_name(q, b), since, inquiry_name(q, b)));
     } else if (back->append_responses >= REPEATED * REPEATED && back->acknowledgements == 0) {
         narrow_to_requests(q, &out->appends);
-        q->origin.why = inquiry_text(q, "%s rejected all %zu appends of the leader %s",
-                                     inquiry_name(q, b), back->append_responses, name);
+        q->origin.why = text_printf(q->scene->mem, "%s rejected all %zu appends of the leader %s",
+                                    inquiry_name(q, b), back->append_responses, name);
     } else {
         return false;
     }
@@ -241,17 +243,20 @@ static bool inquire_leader(struct inquiry *q, const struct flows *flows, size_t 
     const char *why = NULL;
     struct requests undone = {1, all.acknowledged_ns, all.acknowledged_ns + CLOSE_NS};
     if (holders >= quorum) {
-        why = inquiry_text(
-            q, "leads, and does not commit the entries after %llu that a quorum has acknowledged",
+        why = text_printf(
+            q->scene->mem,
+            "leads, and does not commit the entries after %llu that a quorum has acknowledged",
             (unsigned long long)commit);
     } else if (all.proposals.count >= REPEATED && all.entries_ns < all.proposals.first_ns) {
         undone = all.proposals;
-        why = inquiry_text(q, "leads, and received %zu proposals without sending an entry",
-                           all.proposals.count);
+        why =
+            text_printf(q->scene->mem, "leads, and received %zu proposals without sending an entry",
+                        all.proposals.count);
     } else if (all.read_requests.count >= REPEATED && all.read_responses == 0) {
         undone = all.read_requests;
-        why = inquiry_text(q, "leads, and received %zu ReadIndex requests without responding",
-                           all.read_requests.count);
+        why = text_printf(q->scene->mem,
+                          "leads, and received %zu ReadIndex requests without responding",
+                          all.read_requests.count);
     }
     if (why != NULL && responders >= quorum) {
         narrow_to_requests(q, &undone);

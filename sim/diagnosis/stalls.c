@@ -2,6 +2,7 @@
  *
  * The member that a client waits for is often waiting itself. So the Raft messages decide where the
  * run has them (stall_messages.c), and otherwise the states of the members. */
+#include "base/text.h"
 #include "origin.h"
 
 #define LOGGED_LINES 3
@@ -457,15 +458,16 @@ static void inquire_members(struct inquiry *q)
     } else if (laggard != SIZE_MAX) {
         q->origin.members |= bit(leader) | bit(laggard);
         begin_at_last_progress(q, laggard);
-        q->origin.why = inquiry_text(q, "%s is the only member that stays behind the leader %s",
-                                     inquiry_name(q, laggard), inquiry_name(q, leader));
+        q->origin.why =
+            text_printf(q->scene->mem, "%s is the only member that stays behind the leader %s",
+                        inquiry_name(q, laggard), inquiry_name(q, leader));
     } else if (leader == SIZE_MAX) {
         inquire_election(q);
     } else {
         q->origin.members |= bit(leader);
-        q->origin.why =
-            inquiry_text(q, "%s was the leader, and the run does not show what it waited for",
-                         inquiry_name(q, leader));
+        q->origin.why = text_printf(
+            q->scene->mem, "%s was the leader, and the run does not show what it waited for",
+            inquiry_name(q, leader));
     }
 }
 

@@ -1,6 +1,7 @@
 #include "journal/accepted.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/known.h"
 
 bool failure_is_known_stall(const struct failure *f)
@@ -39,9 +40,9 @@ void journal_accept_failures(struct journal *journal)
         }
         const char *text =
             f->acceptance == ACCEPTED_AS_KNOWN
-                ? journal_text(journal, "--known has accepted the failure %s", f->checker)
-                : journal_text(
-                      journal,
+                ? text_printf(journal->mem, "--known has accepted the failure %s", f->checker)
+                : text_printf(
+                      journal->mem,
                       "the failure %s is only a warning, because it is etcd's known stall %s",
                       f->checker, f->match.bug->name);
         /* The page has lines of its own about it. */

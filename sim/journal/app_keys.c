@@ -2,6 +2,7 @@
 #include "app_key_calls.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/journal.h"
 
 struct app_keys *app_keys_new(struct mem *mem)
@@ -21,8 +22,7 @@ struct app_keys *app_keys_new(struct mem *mem)
 
 static struct slice copy_key(struct app_keys *keys, struct slice key)
 {
-    return slice_of(key.len > 0 ? mem_strdup(keys->mem, (const char *)key.ptr, key.len) : "",
-                    key.len);
+    return slice_of(key.len > 0 ? text_copy_slice(keys->mem, key) : "", key.len);
 }
 
 struct key_span app_keys_copy_span(struct app_keys *keys, struct key_span span)

@@ -1,4 +1,5 @@
 #include "journal/call_fields.h"
+#include "base/text.h"
 #include "journal/journal.h"
 
 #define PADDING_LEAST 8 /* fewer dots are written out */
@@ -64,7 +65,7 @@ static void add_bytes(struct buf *out, struct slice bytes, const struct fields_s
         buf_add_u8(out, '"');
     }
     if (end < bytes.len) {
-        buf_printf(out, "%sbytes: %zu", end > 0 ? ", " : "", bytes.len);
+        buf_printf(out, "%sbytes: %zu", text_comma(end), bytes.len);
     }
     buf_add_u8(out, '}');
 }
@@ -158,7 +159,7 @@ static void add_values(struct buf *out, const ProtobufCFieldDescriptor *field, c
     }
     for (size_t k = 0; k < count && shown < most; k++) {
         if (!chooses || style->matters(style->data, items[k])) {
-            buf_add_str(out, shown++ > 0 ? ", " : "");
+            buf_add_str(out, text_comma(shown++));
             add_value(out, field, (const char *)values + k * pb_value_size(field->type), style);
         }
     }

@@ -1,4 +1,5 @@
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/journal.h"
 
 #define QUIET_COUNT 3
@@ -8,12 +9,7 @@
 static bool is_quiet(const char *kind)
 {
     static const char *const quiet[QUIET_COUNT] = {"timer", "net", "disk"};
-    for (size_t i = 0; i < QUIET_COUNT; i++) {
-        if (strcmp(kind, quiet[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_among(kind, quiet, QUIET_COUNT);
 }
 
 static const struct engine_connection *keep_connection(struct journal *journal,
@@ -102,7 +98,7 @@ void record_line(struct journal *journal, const struct engine_line *line)
                                  line->event,
                                  line->node,
                                  line->kind,
-                                 mem_strdup(journal->mem, line->text, strlen(line->text)),
+                                 text_copy(journal->mem, line->text),
                                  keep_connection(journal, line->connection),
                                  {0}};
     if (!quiet && event->line == 0) {
@@ -166,7 +162,7 @@ static void add_request(struct journal *journal, struct record_member *r, const 
     }
     r->waiting[r->waiting_count++] =
         (struct record_request){e->request.id, journal->engine->event, journal_now(journal),
-                                journal_copy(journal, slice_str(e->request.method))};
+                                text_copy(journal->mem, e->request.method)};
 }
 
 static void end_request(struct record_member *r, uint64_t id)

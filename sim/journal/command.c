@@ -1,5 +1,6 @@
 #include "journal/command.h"
 
+#include "base/text.h"
 #include "journal/root_login.h"
 
 #define PASSWORDS_MAX 16
@@ -69,7 +70,7 @@ static char *password_in(const struct call *call, struct mem *mem)
     const Etcdserverpb__AuthUserChangePasswordRequest *change = request;
     const char *password = adds ? add->password : change->password;
     bool counts = strcmp(adds ? add->name : change->name, "root") == 0 && *password != '\0';
-    char *copy = counts ? mem_strdup(mem, password, strlen(password)) : NULL;
+    char *copy = counts ? text_copy(mem, password) : NULL;
     pb_free(mem, request);
     return copy;
 }
@@ -81,7 +82,7 @@ const char *root_password(const struct call_log *log, size_t attempt, struct mem
     bool enabled = false;
     const char *of_script = root_login_password(log->root_login);
     if (of_script != NULL) {
-        return mem_strdup(mem, of_script, strlen(of_script));
+        return text_copy(mem, of_script);
     }
     for (size_t i = log->calls.count; i > 0; i--) {
         const struct call *call = &log->calls.items[i - 1];

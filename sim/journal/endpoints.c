@@ -3,6 +3,7 @@
 #include "base/bisect.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "ctl/line.h"
 #include "scenario/effect.h"
 
@@ -10,7 +11,7 @@ static void add_addresses(const struct journal *journal, struct slice list, stru
 {
     while (list.len > 0) {
         const struct slice part = slice_cut(&list, ',');
-        const char *address = mem_strdup(journal->mem, (const char *)part.ptr, part.len);
+        const char *address = text_copy_slice(journal->mem, part);
         size_t member = journal_find_endpoint(journal, address);
         if (member != SIZE_MAX) {
             e->members |= bit(member);

@@ -1,6 +1,8 @@
 /* What cluster epochs share with each other, and what they have lost. */
 #include "journal/backups.h"
 
+#include "base/text.h"
+
 size_t epoch_of_answer(const struct journal *journal, member_id_t member, int64_t time_ns)
 {
     for (size_t i = journal->epoch_moves.count; i > 0; i--) {
@@ -127,7 +129,7 @@ void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *o
         return;
     }
     revision_t last = written(journal, epoch);
-    buf_printf(out, "%llu write%s (revision", (unsigned long long)lost, lost == 1 ? "" : "s");
+    buf_printf(out, "%llu write%s (revision", (unsigned long long)lost, text_plural(lost));
     if (lost > 1) {
         buf_printf(out, "s %lld to", (long long)shared(journal, epoch) + 1);
     }

@@ -1,6 +1,7 @@
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "journal/place.h"
 #include "journal/rule_results.h"
 #include "scenario/stable_labels.h"
@@ -70,7 +71,7 @@ static bool join(struct journal *journal, const struct failure *cause, struct fa
         (f->match.bug != NULL && f->match.bug != cause->match.bug)) {
         return false;
     }
-    f->text = journal_text(journal, "%s\nalso broken: %s", f->text, cause->text);
+    f->text = text_printf(journal->mem, "%s\nalso broken: %s", f->text, cause->text);
     if (cause->violation != NULL) {
         *PUSH(journal, f->joined) = cause->violation;
     }
@@ -168,6 +169,6 @@ void failure_backdate(const struct journal *journal, struct failure *failure, in
 
 void journal_differs(struct journal *journal, const char *how)
 {
-    const char *text = journal_text(journal, "two runs of one seed differ\n%s", how);
+    const char *text = text_printf(journal->mem, "two runs of one seed differ\n%s", how);
     rule_broken(journal, RULE_SAME_TWICE, (struct breach){.text = text});
 }

@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "journal/endpoints.h"
 
 void format_member(member_id_t id, struct buf *out)
@@ -125,10 +126,10 @@ void format_quorum(const struct journal *journal, const struct oracle_sample *sa
 {
     const struct oracle_config *c = &sample->newest;
     uint64_t voters = 0;
-    buf_printf(out, "%zu voter%s (", c->voter_count, c->voter_count == 1 ? "" : "s");
+    buf_printf(out, "%zu voter%s (", c->voter_count, text_plural(c->voter_count));
     for (size_t i = 0; i < c->voter_count; i++) {
         size_t member = voter_of(journal, sample, c->voters[i]);
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         if (member == SIZE_MAX) {
             format_member(c->voters[i], out);
             continue;
@@ -182,7 +183,7 @@ void format_expected(const struct step_expect *e, struct buf *out)
         return;
     }
     size_t start = out->len;
-#define JOINT() (joint = out->len > start ? ", " : "", buf_add_str(out, joint))
+#define JOINT() (joint = text_comma(out->len - start), buf_add_str(out, joint))
     if (e->errors.count > 0) {
         add_texts("an error with ", " or ", &e->errors, out);
     }

@@ -1,6 +1,7 @@
 /* Says what an instance has lost, when, and during which faults. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/holdings.h"
 #include "journal/journal.h"
 
@@ -26,36 +27,37 @@ const char *holding_complaint(struct journal *journal, const char *who,
 {
     const char *prefix = holding_short_key(journal, holding->prefix);
     if (status->state == HOLDING_SKIPPED) {
-        return journal_text(journal,
-                            "%s has skipped revisions of %s: it knew them up to %lld, watched from "
-                            "%lld at %s, and has not read the whole range since",
-                            who, holding_short_key(journal, status->key),
-                            (long long)status->seen_revision, (long long)status->start_revision,
-                            time_text(journal, status->skipped_ns));
+        return text_printf(journal->mem,
+                           "%s has skipped revisions of %s: it knew them up to %lld, watched from "
+                           "%lld at %s, and has not read the whole range since",
+                           who, holding_short_key(journal, status->key),
+                           (long long)status->seen_revision, (long long)status->start_revision,
+                           time_text(journal, status->skipped_ns));
     }
     if (status->state == HOLDING_SELDOM) {
-        return journal_text(journal, "%s has watched %s for less than half of the time since %s",
-                            who, prefix, time_text(journal, status->lost_ns));
+        return text_printf(journal->mem,
+                           "%s has watched %s for less than half of the time since %s", who, prefix,
+                           time_text(journal, status->lost_ns));
     }
     if (holding->kind != HOLDING_LEASED) {
         const char *more = status->further_ranges > 0
-                               ? journal_text(journal, ", and lacks %zu more under %s",
-                                              status->further_ranges, prefix)
+                               ? text_printf(journal->mem, ", and lacks %zu more under %s",
+                                             status->further_ranges, prefix)
                                : "";
-        return journal_text(journal, "%s has had no watch of %s since %s%s", who,
-                            holding_short_key(journal, status->key),
-                            time_text(journal, status->lost_ns), more);
+        return text_printf(journal->mem, "%s has had no watch of %s since %s%s", who,
+                           holding_short_key(journal, status->key),
+                           time_text(journal, status->lost_ns), more);
     }
     if (holding->count > 0) {
-        return journal_text(journal, "%s has %llu leased key%s under %s instead of %s%llu", who,
-                            (unsigned long long)status->count, status->count == 1 ? "" : "s",
-                            prefix, holding->allows_more ? "at least " : "",
-                            (unsigned long long)holding->count);
+        return text_printf(journal->mem, "%s has %llu leased key%s under %s instead of %s%llu", who,
+                           (unsigned long long)status->count, text_plural(status->count), prefix,
+                           holding->allows_more ? "at least " : "",
+                           (unsigned long long)holding->count);
     }
     return status->why != NULL
-               ? journal_text(journal, "%s has had no leased key under %s since %s", who, prefix,
-                              time_text(journal, status->lost_ns))
-               : journal_text(journal, "%s has no leased key under %s", who, prefix);
+               ? text_printf(journal->mem, "%s has had no leased key under %s since %s", who,
+                             prefix, time_text(journal, status->lost_ns))
+               : text_printf(journal->mem, "%s has no leased key under %s", who, prefix);
 }
 
 /* The target of a fault is a list of names. */

@@ -5,15 +5,11 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/backups.h"
 #include "journal/incident.h"
 #include "journal/pods.h"
 #include "journal/runbook.h"
-
-const char *journal_copy(struct journal *journal, struct slice text)
-{
-    return mem_strdup(journal->mem, (const char *)text.ptr, text.len);
-}
 
 const char *journal_shared(struct journal *journal, struct slice text)
 {
@@ -22,22 +18,11 @@ const char *journal_shared(struct journal *journal, struct slice text)
     if (known != NULL && slice_eq_str(text, known)) {
         return known;
     }
-    const char *copy = journal_copy(journal, text);
+    const char *copy = text_copy_slice(journal->mem, text);
     if (known == NULL) {
         map_put(&journal->texts, hash, (void *)(uintptr_t)copy);
     }
     return copy;
-}
-
-const char *journal_text(struct journal *journal, const char *format, ...)
-{
-    struct buf text;
-    va_list args;
-    buf_init(&text, journal->mem);
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    return buf_cstr(&text);
 }
 
 static size_t count_running_voters(const struct journal *journal)

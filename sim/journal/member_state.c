@@ -47,7 +47,7 @@ struct state_item *member_state_add(struct member_state *state, enum state_kind 
     const char *bytes = name.len > 0 ? (const char *)name.ptr : "";
     item->kind = kind;
     item->name = slice_of(mem_strdup(state->mem, bytes, name.len), name.len);
-    item->value = value != NULL ? mem_strdup(state->mem, value, strlen(value)) : NULL;
+    item->value = value != NULL ? text_copy(state->mem, value) : NULL;
     return item;
 }
 
@@ -123,7 +123,7 @@ void member_state_add_member(struct member_state *state, const Etcdserverpb__Mem
     listed->is_learner = member->islearner;
     for (size_t i = 0; i < member->n_peerurls; i++) {
         const char *url = member->peerurls[i];
-        text_list_add(&listed->peer_urls, mem_strdup(state->mem, url, strlen(url)), state->mem);
+        text_list_add(&listed->peer_urls, text_copy(state->mem, url), state->mem);
     }
     struct state_item *item = add_list(
         state, STATE_MEMBER, state_name_of_id(state->mem, member->id),

@@ -52,9 +52,9 @@ void journal_omit_keys(struct journal *journal, struct text_list keys)
     }
     if (untested.count > 0) {
         journal_not_done(journal, NOT_DONE_DROPPED, 0,
-                         journal_text(journal,
-                                      "members run without these keys of --config-file: %s",
-                                      text_list_join(untested, ", ", journal->mem)));
+                         text_printf(journal->mem,
+                                     "members run without these keys of --config-file: %s",
+                                     text_list_join(untested, ", ", journal->mem)));
     }
 }
 
@@ -91,7 +91,7 @@ void not_done_sums_add(struct not_done_sums *sums, const char *lines, struct mem
             i++;
         }
         if (i == sums->list.count) {
-            ARRAY_PUSH(mem, sums->list)->text = mem_strdup(mem, (const char *)line.ptr, line.len);
+            ARRAY_PUSH(mem, sums->list)->text = text_copy_slice(mem, line);
         }
         sums->list.items[i].runs++;
     }
@@ -123,8 +123,8 @@ void not_done_sums_write(const struct not_done_sums *sums, const char *title, st
     for (size_t i = 0; i < sums->list.count; i++) {
         const struct not_done_sum *sum = &sums->list.items[i];
         buf_clear(&text);
-        buf_printf(&text, "%llu run%s: %s", (unsigned long long)sum->runs,
-                   sum->runs == 1 ? "" : "s", sum->text);
+        buf_printf(&text, "%llu run%s: %s", (unsigned long long)sum->runs, text_plural(sum->runs),
+                   sum->text);
         buf_add_str(out, title);
         text_wrap(out, buf_cstr(&text), strlen(title), WIDTH - strlen(title));
     }

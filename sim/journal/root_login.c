@@ -1,5 +1,6 @@
 #include "journal/root_login.h"
 
+#include "base/text.h"
 #include "client/event.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
@@ -67,9 +68,7 @@ static char *password_in(const struct client_event *event, struct mem *mem)
            (char *)request + protobuf_c_message_descriptor_get_field_by_name(type, "name")->offset,
            sizeof(name));
     memcpy(&password, (char *)request + field->offset, sizeof(password));
-    char *copy = strcmp(name, "root") == 0 && *password != '\0'
-                     ? mem_strdup(mem, password, strlen(password))
-                     : NULL;
+    char *copy = strcmp(name, "root") == 0 && *password != '\0' ? text_copy(mem, password) : NULL;
     pb_free(mem, request);
     return copy;
 }

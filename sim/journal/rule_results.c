@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/halt.h"
 #include "journal/place.h"
 #include "rules/sums.h"
@@ -62,8 +63,8 @@ void rules_end(struct journal *journal)
         struct buf text = {.mem = journal->mem};
         if (rules_write_unchecked(&journal->tally, need, &text)) {
             *PUSH(journal, journal->caveats) = (struct caveat){
-                CAVEAT_NOT_CHECKED, journal_text(journal, "not checked: %s", buf_cstr(&text)), 1,
-                .is_routine = need == NEED_KNOWN_CLIENTS || need == NEED_NO_WRITERS};
+                CAVEAT_NOT_CHECKED, text_printf(journal->mem, "not checked: %s", buf_cstr(&text)),
+                1, .is_routine = need == NEED_KNOWN_CLIENTS || need == NEED_NO_WRITERS};
         }
         buf_fini(&text);
     }
@@ -109,7 +110,7 @@ void rule_exempted(struct journal *journal, enum rule_name rule, enum exemption_
 static const char *part_of(struct journal *journal, struct slice of_row, const char *of_checker)
 {
     ASSERT(of_row.len == 0 || of_checker == NULL);
-    return of_checker != NULL ? of_checker : journal_copy(journal, of_row);
+    return of_checker != NULL ? of_checker : text_copy_slice(journal->mem, of_row);
 }
 
 static void write_text(struct journal *journal, struct failure *failure,
@@ -145,7 +146,7 @@ static void describe(struct journal *journal, struct failure *failure, enum rule
 {
     const struct rule *row = rule_at(rule);
     const struct rule_parts parts = rule_parts(row);
-    const char *group = journal_copy(journal, parts.group);
+    const char *group = text_copy_slice(journal->mem, parts.group);
     ASSERT(rule_applies_so_far(journal, rule));
     journal->tally.rules[rule].broken++;
     failure->row = row;
@@ -153,11 +154,12 @@ static void describe(struct journal *journal, struct failure *failure, enum rule
     failure->verdict = row->verdict;
     failure->rule = part_of(journal, parts.name, breach->name);
     failure->place = part_of(journal, parts.place, breach->place);
-    failure->checker = journal_text(journal, "%s/%s%s%s", group, failure->rule,
-                                    *failure->place != '\0' ? "/" : "", failure->place);
-    failure->what = breach->text != NULL   ? breach->text
-                    : breach->what != NULL ? breach->what
-                                           : journal_text(journal, "%s: %s", group, failure->rule);
+    failure->checker = text_printf(journal->mem, "%s/%s%s%s", group, failure->rule,
+                                   *failure->place != '\0' ? "/" : "", failure->place);
+    failure->what = breach->text != NULL ? breach->text
+                    : breach->what != NULL
+                        ? breach->what
+                        : text_printf(journal->mem, "%s: %s", group, failure->rule);
     failure->details = breach->details != NULL ? breach->details : "";
     write_text(journal, failure, breach);
 }

@@ -1,6 +1,7 @@
 /* Finds etcd's ports in the pod's URLs, and checks the namespace and the cluster domain in them. */
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "reading.h"
 
 #define USUAL_DOMAIN    "cluster.local"
@@ -51,7 +52,7 @@ static const char *find_namespace(struct reading *r)
             const char *service = part_before(r, start - 1);
             const char *own = r->manifest->service_name;
             if (*service == '$' || (*own != '\0' && slice_eq_str(label_at(r, service), own))) {
-                return mem_strdup(r->mem, (const char *)name.ptr, name.len);
+                return text_copy_slice(r->mem, name);
             }
         }
     }
@@ -151,7 +152,7 @@ struct text_list addresses_metrics_ports(const struct reading *r)
              ports.count < MATCHES_MAX && (at = strchr(at, ':')) != NULL;) {
             const unsigned long port = strtoul(resolved(r, ++at), NULL, 10);
             if (port != 0) {
-                text_list_add(&ports, manifest_format(r->mem, "%lu", port), r->mem);
+                text_list_add(&ports, text_printf(r->mem, "%lu", port), r->mem);
             }
         }
     }
@@ -161,11 +162,11 @@ struct text_list addresses_metrics_ports(const struct reading *r)
 static uint16_t find_port(struct reading *r, const char *role, const char *variable, uint16_t usual)
 {
     const struct tree *declared = field_maps(r, r->container, "ports");
-    const char *flag = manifest_format(r->mem, "listen-%s-urls", role);
+    const char *flag = text_printf(r->mem, "listen-%s-urls", role);
     const bool is_set = strstr(r->pod_text, flag) != NULL || strstr(r->pod_text, variable) != NULL;
     uint16_t port = port_of_setting(r, flag);
     bool has_usual = declared == NULL &&
-                     (!is_set || text_has_name(r->pod_text, manifest_format(r->mem, "%d", usual)));
+                     (!is_set || text_has_name(r->pod_text, text_printf(r->mem, "%d", usual)));
     port = port != 0 ? port : port_of_setting(r, variable);
     TREE_EACH (t, declared) {
         const uint16_t number = (uint16_t)field_integer(r, t, "containerPort", UINT16_MAX, 0);

@@ -1,4 +1,5 @@
 /* The manifests of a release, by the size at which it was installed and its present size. */
+#include "base/text.h"
 #include "generated.h"
 #include "manifest/warnings.h"
 #include "render.h"
@@ -94,9 +95,9 @@ static struct reading *read_all(struct chart *chart, size_t replicas, const char
 static struct pod_naming naming_of(const struct manifest *m, struct mem *mem)
 {
     const char *zone = *m->service_name != '\0'
-                           ? manifest_format(mem, "%s.%s.svc", m->service_name, m->namespace_name)
-                           : manifest_format(mem, "%s.pod", m->namespace_name);
-    return (struct pod_naming){m->name, manifest_format(mem, "%s.%s", zone, m->cluster_domain),
+                           ? text_printf(mem, "%s.%s.svc", m->service_name, m->namespace_name)
+                           : text_printf(mem, "%s.pod", m->namespace_name);
+    return (struct pod_naming){m->name, text_printf(mem, "%s.%s", zone, m->cluster_domain),
                                m->client_port, m->peer_port};
 }
 
@@ -108,7 +109,7 @@ static const char *find_mismatch(const struct chart *chart, const struct manifes
     const struct manifest *model = chart->first != NULL ? chart->first : m;
     const struct pod_naming first = naming_of(model, chart->mem);
     if (m->replicas != replicas) {
-        return manifest_format(
+        return text_printf(
             chart->mem, "this case needs `replicas: %zu`, but the StatefulSet %s has %zu; %s",
             replicas, m->name, m->replicas,
             is_rendered(chart)
@@ -118,10 +119,10 @@ static const char *find_mismatch(const struct chart *chart, const struct manifes
     }
     if (strcmp(own.name, first.name) != 0 || strcmp(own.domain, first.domain) != 0 ||
         own.client_port != first.client_port || own.peer_port != first.peer_port) {
-        return manifest_format(chart->mem,
-                               "with %zu replicas the pods have other names or ports than with "
-                               "%zu; test that output with --manifest",
-                               replicas, model->replicas);
+        return text_printf(chart->mem,
+                           "with %zu replicas the pods have other names or ports than with "
+                           "%zu; test that output with --manifest",
+                           replicas, model->replicas);
     }
     return NULL;
 }
@@ -353,9 +354,9 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem, c
         const bool is_for_upgrades =
             text_has_any(given->left_out.items[i], "Renewal/|Lookup/|Template/");
         if ((r->left_out >> i & 1) == 0 && !is_for_upgrades) {
-            warn(chart, manifest_format(
-                            mem, "--leave-out %s matches nothing in the manifest for %zu replicas",
-                            given->left_out.items[i], r->manifest->replicas));
+            warn(chart,
+                 text_printf(mem, "--leave-out %s matches nothing in the manifest for %zu replicas",
+                             given->left_out.items[i], r->manifest->replicas));
         }
     }
     return r->error == NULL ? chart : NULL;

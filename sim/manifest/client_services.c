@@ -1,5 +1,6 @@
 /* Finds Services that lead nowhere. Quorate's clients connect to the pods, so no run would show
  * that. */
+#include "base/text.h"
 #include "reading.h"
 
 /* True if the selector matches the pods of any workload in the namespace of the Service. */
@@ -50,7 +51,7 @@ static bool may_have_listener(struct reading *r, const struct tree *port)
         return !is_client_port(r, port, "port");
     }
     return target == r->manifest->client_port ||
-           (target != 0 && text_has_name(r->pod_text, manifest_format(r->mem, "%d", target)));
+           (target != 0 && text_has_name(r->pod_text, text_printf(r->mem, "%d", target)));
 }
 
 static bool is_tcp(struct reading *r, const struct tree *port)
@@ -81,7 +82,7 @@ static bool leads_to_metrics(struct reading *r, const struct tree *port, const c
 {
     const uint16_t target = container_spec_port(r, port, target_key(r, port));
     return target != r->manifest->client_port &&
-           words_include(metrics_ports, manifest_format(r->mem, "%d", target));
+           words_include(metrics_ports, text_printf(r->mem, "%d", target));
 }
 
 /* True if a cluster IP leads to the client port of all pods. */
@@ -147,7 +148,7 @@ static void check_service(struct reading *r, const struct object *o, const struc
         if (!forwards || may_have_listener(r, port)) {
             continue;
         }
-        const char *defect = manifest_format(
+        const char *defect = text_printf(
             r->mem, "leads to the port `%s`, at which nothing is set to listen for clients",
             field_text(r, port, target_key(r, port), ""));
         report(r, port, !is_client_port(r, port, "port"), defect);

@@ -2,6 +2,7 @@
 #include <linux/capability.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "reading.h"
 
 #define HANDLERS         "exec httpGet tcpSocket grpc sleep"
@@ -32,13 +33,13 @@ static void read_request(struct reading *r, const struct tree *t, struct manifes
     }
     h->path = field_text(r, t, h->kind == HANDLER_GRPC ? "service" : "path", "");
     if (h->kind == HANDLER_HTTP && *h->path != '/') {
-        h->path = manifest_format(r->mem, "/%s", h->path);
+        h->path = text_printf(r->mem, "/%s", h->path);
     }
     h->uses_tls = field_is(r, t, "scheme", "HTTPS", "HTTP");
     TREE_EACH (header, field_maps(r, t, "httpHeaders")) {
         const char *name = field_required(r, header, "name");
         text_list_add(&h->headers,
-                      manifest_format(r->mem, "%s: %s", name, field_text(r, header, "value", "")),
+                      text_printf(r->mem, "%s: %s", name, field_text(r, header, "value", "")),
                       r->mem);
     }
 }
@@ -189,8 +190,8 @@ void container_spec_read(struct reading *r, const struct tree *t, struct manifes
     c->name = field_label(r, t, "name");
     c->directory = field_text(r, t, "workingDir", NULL);
     if (c->directory != NULL) {
-        c->directory = manifest_format(
-            r->mem, "/%s", field_relative_path(r, tree_get(t, "workingDir"), c->directory));
+        c->directory = text_printf(r->mem, "/%s",
+                                   field_relative_path(r, tree_get(t, "workingDir"), c->directory));
     }
     read_security(r, field_map(r, t, "securityContext"), c);
     variables_read(r, t, c);

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/text.h"
 
 #define SEPARATORS        " \t\n,:@\""
 #define MARK              "\1"
@@ -205,7 +206,7 @@ enum fate {
 
 static enum fate fate_of(struct reading *r, const struct object *o)
 {
-    const char *name = manifest_format(r->mem, "%s/%s", o->kind, o->name);
+    const char *name = text_printf(r->mem, "%s/%s", o->kind, o->name);
     if (hook_is_only_installed(o) || reading_leaves_out(r, "Renewal", name)) {
         return FATE_KEPT;
     }

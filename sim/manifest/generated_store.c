@@ -8,6 +8,7 @@
 
 #include "base/base64.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "generated.h"
 #include "outfile/outfile.h"
 
@@ -18,14 +19,14 @@ static const char *directory(struct mem *mem)
     const char *cache = getenv("XDG_CACHE_HOME");
     const char *home = getenv("HOME");
     if (cache != NULL && *cache == '/') {
-        return manifest_format(mem, "%s/quorate/generated", cache);
+        return text_printf(mem, "%s/quorate/generated", cache);
     }
-    return manifest_format(mem, "%s/.cache/quorate/generated", home != NULL ? home : ".");
+    return text_printf(mem, "%s/.cache/quorate/generated", home != NULL ? home : ".");
 }
 
 static const char *path_of(const struct generated_store *store)
 {
-    return manifest_format(store->lines.mem, "%s/%s", directory(store->lines.mem), store->id);
+    return text_printf(store->lines.mem, "%s/%s", directory(store->lines.mem), store->id);
 }
 
 /* Returns a warning, or NULL. */
@@ -38,10 +39,10 @@ static const char *save(const struct generated_store *store, enum outfile_format
         outfile_write(path_of(store), format, buf_slice(&store->lines), &why) == 0;
     umask(mask);
     return is_saved ? NULL
-                    : manifest_format(why.mem,
-                                      "%s; set XDG_CACHE_HOME to a writable directory, or else "
-                                      "only `replay` can repeat a run",
-                                      buf_cstr(&why));
+                    : text_printf(why.mem,
+                                  "%s; set XDG_CACHE_HOME to a writable directory, or else "
+                                  "only `replay` can repeat a run",
+                                  buf_cstr(&why));
 }
 
 const char *generated_store_open(struct generated_store *store, const char *id, struct slice given)
@@ -54,10 +55,10 @@ const char *generated_store_open(struct generated_store *store, const char *id, 
         buf_add_slice(&store->lines, given);
         (void)save(store, OUTFILE_NEW);
     } else if (!outfile_read(path_of(store), MANIFEST_BYTES_MAX, &store->lines)) {
-        return manifest_format(store->lines.mem,
-                               "--generated: cannot read %s; replay a failed run from its results "
-                               "file, or run the scenario without this option to get new values",
-                               path_of(store));
+        return text_printf(store->lines.mem,
+                           "--generated: cannot read %s; replay a failed run from its results "
+                           "file, or run the scenario without this option to get new values",
+                           path_of(store));
     }
     return NULL;
 }
@@ -88,8 +89,8 @@ const char *generated_store_exchange(struct generated_store *store, size_t repli
     const size_t before = lines->len;
     for (size_t i = 0; i < values.count; i++) {
         struct generated_value *value = &values.items[i];
-        const char *key = manifest_format(lines->mem, "%zu%s/%016llx", replicas,
-                                          is_upgrade ? "u" : "", (unsigned long long)value->path);
+        const char *key = text_printf(lines->mem, "%zu%s/%016llx", replicas, is_upgrade ? "u" : "",
+                                      (unsigned long long)value->path);
         if (!take(store, key, value)) {
             buf_printf(lines, "%s %s ", key, value->is_partial ? "partial" : "whole");
             base64_add(lines, value->bytes, BASE64_STANDARD);
@@ -100,8 +101,8 @@ const char *generated_store_exchange(struct generated_store *store, size_t repli
         return NULL;
     }
     if (store->id == NULL) {
-        store->id = manifest_format(lines->mem, "%016llx",
-                                    (unsigned long long)hash64(lines->ptr, lines->len, 0));
+        store->id = text_printf(lines->mem, "%016llx",
+                                (unsigned long long)hash64(lines->ptr, lines->len, 0));
     }
     return save(store, OUTFILE_ANY);
 }

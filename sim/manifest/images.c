@@ -2,6 +2,7 @@
  * image that is not given. */
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "reading.h"
 
 #define VERSION(minor, patch) ((minor)*1000UL + (patch))
@@ -107,7 +108,7 @@ static struct image image_of(struct reading *r, const struct tree *t)
     const char *tag = name + strcspn(name, ":");
     /* The marks at its ends let a mirror's prefix match. */
     const char *path =
-        manifest_format(r->mem, "^/%.*s$", (int)(tag - image.reference), image.reference);
+        text_printf(r->mem, "^/%.*s$", (int)(tag - image.reference), image.reference);
     if (reading_leaves_out(r, "Image", container) || strcmp(path, "^/etcd$") == 0) {
         image.kind = IMAGE_ETCD;
     } else if (text_has_any(path, KUBERNETES_IMAGES "|" RELEASE_IMAGES)) {
@@ -275,16 +276,14 @@ void images_resolve(struct reading *r, const struct tree *t, struct manifest_con
         text_list_add(&c->args, args.items[i], r->mem);
     }
     if (image.given != NULL) {
-        c->image_name =
-            mem_strdup(r->mem, (const char *)image.given->name.ptr, image.given->name.len);
+        c->image_name = text_copy_slice(r->mem, image.given->name);
     } else if (r->manifest->omissions.count == omissions) {
         check_stand_in(r, t, &image, c);
     }
     if (image.given == NULL) {
         for (struct slice rest = slice_str(image.lacks); rest.len > 0;) {
             const struct slice name = text_word(&rest);
-            text_list_add(&c->absent_programs, mem_strdup(r->mem, (const char *)name.ptr, name.len),
-                          r->mem);
+            text_list_add(&c->absent_programs, text_copy_slice(r->mem, name), r->mem);
         }
         if (runs_tools(c)) {
             reading_warn(r, "without --image, the container %s runs this machine's tools", c->name);

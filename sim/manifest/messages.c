@@ -8,16 +8,6 @@
 #define MESSAGE_BYTES_MAX 1000
 #define VALUES_MAX        8192
 
-const char *manifest_format(struct mem *mem, const char *format, ...)
-{
-    struct buf text = {.mem = mem};
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    return buf_cstr(&text);
-}
-
 /* Returns one printable line. It begins with the place unless `object` is NULL. */
 __attribute__((format(printf, 4, 0))) static const char *message(struct mem *mem,
                                                                  const struct object *object,

@@ -1,4 +1,5 @@
 /* Reads the mounts of a container, and the volumes that they name. */
+#include "base/text.h"
 #include "reading.h"
 
 #define MOUNTS_MAX     64
@@ -218,7 +219,7 @@ void mounts_read(struct reading *r, const struct tree *t, struct manifest_contai
         }
         struct manifest_mount *mount = ARRAY_PUSH(r->mem, c->mounts);
         mount->volume = volume_index(r, item, name);
-        mount->path = manifest_format(r->mem, "/%s", path);
+        mount->path = text_printf(r->mem, "/%s", path);
         mount->sub_path = *sub_path != '\0' ? sub_path : NULL;
         mount->expands = expression != NULL;
         mount->is_read_only = field_bool(r, item, "readOnly", false);
@@ -248,7 +249,7 @@ static void check_own_limit(struct reading *r, const char *key)
 {
     const struct tree *limits = limits_of(r, r->container);
     check_size(r, limits, key, field_quantity(r, limits, key),
-               manifest_format(r->mem, "the limit of `%s`", key));
+               text_printf(r->mem, "the limit of `%s`", key));
 }
 
 /* An emptyDir counts for the pod, whose limit is the sum of its containers' limits, or that of an
@@ -278,7 +279,7 @@ static void check_data_volume(struct reading *r, const struct manifest_volume *v
         claim != NULL ? tree_get(tree_get(tree_get(claim, "spec"), "resources"), "requests")
                       : tree_get(t, "emptyDir");
     check_size(r, map, key, field_quantity(r, map, key),
-               manifest_format(r->mem, "the size of the volume %s", volume->name));
+               text_printf(r->mem, "the size of the volume %s", volume->name));
     if (volume->kind == MANIFEST_MEMORY) {
         check_own_limit(r, "memory");
     } else if (volume->kind == MANIFEST_EMPTY_DIR && claim == NULL) {
@@ -346,8 +347,8 @@ const struct manifest_file *mounts_file(struct reading *r, const struct manifest
     if (mount == NULL) {
         return NULL;
     }
-    const char *inner = manifest_format(
-        r->mem, "%s%s", mount->sub_path != NULL ? mount->sub_path : "", path + strlen(mount->path));
+    const char *inner = text_printf(r->mem, "%s%s", mount->sub_path != NULL ? mount->sub_path : "",
+                                    path + strlen(mount->path));
     ARRAY_EACH (file, r->manifest->volumes.items[mount->volume].files) {
         if (strcmp(file->path, inner + strspn(inner, "/")) == 0) {
             return file;

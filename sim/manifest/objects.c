@@ -1,6 +1,7 @@
 /* The objects of manifests, and the data of ConfigMaps and Secrets. */
 #include "base/base64.h"
 #include "base/encoding.h"
+#include "base/text.h"
 #include "reading.h"
 #include "scenario/documents.h"
 
@@ -188,7 +189,7 @@ void objects_add(struct reading *r, const struct manifest_source *source)
             const struct slice line = text_line(&rest);
             const struct slice name = slice_from(line, strlen(SOURCE_COMMENT));
             if (slice_starts_with(line, SOURCE_COMMENT) && name.len > 0) {
-                object.template_name = mem_strdup(r->mem, (const char *)name.ptr, name.len);
+                object.template_name = text_copy_slice(r->mem, name);
             }
         }
         add_object(r, object);

@@ -1,4 +1,5 @@
 /* Decides on which occasions the objects that are not simulated could change a result. */
+#include "base/text.h"
 #include "reading.h"
 
 #define WORKLOADS \
@@ -116,7 +117,7 @@ void other_objects_check(struct reading *r)
         if (occasions == 0 || reach == NULL || (is_workload && runs_alone)) {
             continue;
         }
-        const char *part = manifest_format(r->mem, "%s/%s", o->kind, o->name);
+        const char *part = text_printf(r->mem, "%s/%s", o->kind, o->name);
         reading_omit(
             r, NULL, occasions,
             "the %s%s%s %s is not simulated, and %s; to test without it, pass --leave-out %s",

@@ -65,8 +65,6 @@ struct reading {
              it##_index++)
 
 /* messages.c. A NULL `at` stands for the current object. */
-const char *manifest_format(struct mem *mem, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
 void reading_fail(struct reading *r, const struct tree *at, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, const char *format,

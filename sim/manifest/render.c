@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "child/child.h"
 #include "outfile/outfile.h"
 
@@ -47,14 +48,14 @@ bool render_objects(struct reading *r, size_t replicas, const char *upgrade)
         reading_fail(r, NULL, "--render cannot run: %s", strerror(errno));
         return false;
     }
-    const char *path = manifest_format(r->mem, "/proc/%d/fd/%d", (int)getpid(), errors);
+    const char *path = text_printf(r->mem, "/proc/%d/fd/%d", (int)getpid(), errors);
     const char *const args[] = {
         "/bin/sh", "-c", "exec /bin/sh -c \"$0\" 2<>\"$1\"", r->options->apps.member.render,
         path,      NULL};
-    const char *const vars[] = {manifest_format(r->mem, "QUORATE_REPLICAS=%zu", replicas),
-                                manifest_format(r->mem, "QUORATE_UPGRADE=%s", upgrade), NULL};
-    const char *title = manifest_format(r->mem, "--render with %s%s%s", vars[0],
-                                        is_upgrade ? " " : "", is_upgrade ? vars[1] : "");
+    const char *const vars[] = {text_printf(r->mem, "QUORATE_REPLICAS=%zu", replicas),
+                                text_printf(r->mem, "QUORATE_UPGRADE=%s", upgrade), NULL};
+    const char *title = text_printf(r->mem, "--render with %s%s%s", vars[0], is_upgrade ? " " : "",
+                                    is_upgrade ? vars[1] : "");
     struct buf output = {.mem = r->mem};
     const int code =
         child_capture(args, vars, SECONDS_MAX * ONE_SECOND_NS, MANIFEST_BYTES_MAX, &output);

@@ -1,4 +1,5 @@
 /* Finds the container that runs etcd among those of all StatefulSets. */
+#include "base/text.h"
 #include "reading.h"
 
 #define LISTED_MAX 8
@@ -56,7 +57,7 @@ void selection_make(struct reading *r)
         }
         TREE_EACH (container, containers) {
             const char *name = field_required(r, container, "name");
-            const char *full = manifest_format(r->mem, "%s/%s", o->name, name);
+            const char *full = text_printf(r->mem, "%s/%s", o->name, name);
             int signs = wanted == NULL ? count_signs(r, container) : 0;
             if (wanted != NULL && (strcmp(wanted, name) == 0 || strcmp(wanted, full) == 0)) {
                 signs = 1;

@@ -2,6 +2,7 @@
  * Job or cert-manager would issue. */
 #include <ctype.h>
 
+#include "base/text.h"
 #include "reading.h"
 
 #define ACCOUNT_PATH "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -55,7 +56,7 @@ static void add_account(struct reading *r)
 static enum pod_field content_by_name(struct reading *r, const char *path)
 {
     const char *slash = strrchr(path, '/');
-    const char *name = manifest_format(r->mem, "^%s$", slash != NULL ? slash + 1 : path);
+    const char *name = text_printf(r->mem, "^%s$", slash != NULL ? slash + 1 : path);
     if (!text_has_any(name, ".crt$|.cert$|.pem$|.key$")) {
         return POD_FIELD_NONE;
     }
@@ -130,7 +131,7 @@ static enum pod_field content_of(struct reading *r, const struct missing_secret 
 static void add_names_of_mount(struct reading *r, const struct manifest_mount *mount,
                                struct text_list *names)
 {
-    const char *prefix = manifest_format(r->mem, "%s/", mount->path);
+    const char *prefix = text_printf(r->mem, "%s/", mount->path);
     if (mount->sub_path != NULL) {
         text_list_add(names, mount->sub_path, r->mem);
         return;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/text.h"
 #include "outfile/outfile.h"
 #include "templates.h"
 
@@ -81,18 +82,13 @@ static struct slice take(struct scan *s)
     return token;
 }
 
-static bool ends_with(struct slice text, const char *end)
-{
-    return text.len >= strlen(end) && slice_eq_str(slice_from(text, text.len - strlen(end)), end);
-}
-
 /* The name is a string, or has the form (print $.Template.BasePath "/FILE"). */
 static void scan_include(struct scan *s)
 {
     struct scan ahead = *s;
     struct slice name = take(&ahead);
     if (slice_eq_str(name, "(") && slice_eq_str(take(&ahead), "print") &&
-        ends_with(take(&ahead), ".Template.BasePath")) {
+        slice_ends_with(take(&ahead), ".Template.BasePath")) {
         name = take(&ahead);
     }
     if (!is_string(name)) {
@@ -135,7 +131,8 @@ static void scan_token(struct scan *s, struct slice token)
     } else if (slice_eq_str(token, "\"Files\"") || (is_field && text_find(token, ".Files") >= 0)) {
         s->part->reads_files = true;
     } else if (slice_eq_str(token, "\"Revision\"") ||
-               (is_field && ends_with(token, ".Revision") && text_find(token, ".Values.") < 0)) {
+               (is_field && slice_ends_with(token, ".Revision") &&
+                text_find(token, ".Values.") < 0)) {
         note_line(s, &s->part->revision_line);
     }
 }
@@ -195,7 +192,7 @@ static struct text_list list_directory(struct templates *all, const char *path)
     for (int i = 0; i < count; i++) {
         const char *name = entries[i]->d_name;
         if (*name != '.' && has_room(all)) {
-            text_list_add(&names, mem_strdup(all->mem, name, strlen(name)), all->mem);
+            text_list_add(&names, text_copy(all->mem, name), all->mem);
         }
         free(entries[i]);
     }
@@ -213,15 +210,15 @@ static void scan_tree(struct templates *all, const char *name, const char *path,
     const struct text_list names =
         depth < DEPTH_MAX ? list_directory(all, path) : (struct text_list){0};
     for (size_t i = 0; i < names.count; i++) {
-        scan_tree(all, manifest_format(all->mem, "%s/%s", name, names.items[i]),
-                  manifest_format(all->mem, "%s/%s", path, names.items[i]), depth + 1);
+        scan_tree(all, text_printf(all->mem, "%s/%s", name, names.items[i]),
+                  text_printf(all->mem, "%s/%s", path, names.items[i]), depth + 1);
     }
 }
 
 /* Returns the name in Chart.yaml; NULL: the directory is no chart. */
 static const char *chart_name(struct templates *all, const char *directory)
 {
-    const char *path = manifest_format(all->mem, "%s/Chart.yaml", directory);
+    const char *path = text_printf(all->mem, "%s/Chart.yaml", directory);
     struct buf text = {.mem = all->mem};
     if (!has_type(path, S_IFREG) || !read_file(all, path, &text)) {
         return NULL;
@@ -244,14 +241,13 @@ static void scan_chart(struct templates *all, const char *parent, const char *di
     if (own == NULL) {
         return;
     }
-    scan_tree(all, manifest_format(mem, "%s%s/templates", parent, own),
-              manifest_format(mem, "%s/templates", directory), 0);
-    scan_file(all, "", manifest_format(mem, "%s/values.yaml", directory));
-    const struct text_list names =
-        list_directory(all, manifest_format(mem, "%s/charts", directory));
+    scan_tree(all, text_printf(mem, "%s%s/templates", parent, own),
+              text_printf(mem, "%s/templates", directory), 0);
+    scan_file(all, "", text_printf(mem, "%s/values.yaml", directory));
+    const struct text_list names = list_directory(all, text_printf(mem, "%s/charts", directory));
     for (size_t i = 0; i < names.count; i++) {
-        scan_chart(all, manifest_format(mem, "%s%s/charts/", parent, own),
-                   manifest_format(mem, "%s/charts/%s", directory, names.items[i]), depth + 1);
+        scan_chart(all, text_printf(mem, "%s%s/charts/", parent, own),
+                   text_printf(mem, "%s/charts/%s", directory, names.items[i]), depth + 1);
     }
 }
 

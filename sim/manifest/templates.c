@@ -1,27 +1,14 @@
 /* Follows the templates of the objects that the pods use to `.Release.Revision` and `lookup`. */
 #include "templates.h"
 
+#include "base/text.h"
+
 struct walk {
     struct reading *r;
     struct templates *all;
     ARRAY(struct template_part *) reached;
     const char *unread; /* a template that may count, and that was not read; NULL: none */
 };
-
-static bool ends_with(const char *text, const char *end)
-{
-    return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
-}
-
-static bool lists(struct text_list names, const char *name)
-{
-    for (size_t i = 0; i < names.count; i++) {
-        if (strcmp(names.items[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static void reach(struct walk *w, struct template_part *part)
 {
@@ -36,7 +23,7 @@ static bool reach_name(struct walk *w, const char *name)
 {
     bool is_found = false;
     ARRAY_EACH (part, w->all->parts) {
-        if (*name == '/' ? ends_with((*part)->name, name) : strcmp((*part)->name, name) == 0) {
+        if (*name == '/' ? text_ends_with((*part)->name, name) : strcmp((*part)->name, name) == 0) {
             is_found = true;
             reach(w, *part);
         }
@@ -51,7 +38,7 @@ static void reach_source(struct walk *w, const struct object *o)
         bool has_templates = false;
         ARRAY_EACH (part, w->all->parts) {
             if (!(*part)->is_definition && *(*part)->name != '\0' &&
-                !ends_with((*part)->name, "/NOTES.txt")) {
+                !text_ends_with((*part)->name, "/NOTES.txt")) {
                 has_templates = true;
                 reach(w, *part);
             }
@@ -73,7 +60,7 @@ static void follow(struct walk *w, size_t first)
         const struct template_part *part = w->reached.items[i];
         for (size_t k = 0; k < part->included.count; k++) {
             if (!reach_name(w, part->included.items[k])) {
-                w->unread = manifest_format(w->r->mem, "the template %s", part->included.items[k]);
+                w->unread = text_printf(w->r->mem, "the template %s", part->included.items[k]);
             }
         }
     }
@@ -97,7 +84,8 @@ static void check_sources(struct walk *w, struct text_list generating, bool are_
     const size_t first = w->reached.count;
     ARRAY_EACH (o, w->r->objects) {
         if (o->is_used && strcmp(o->source, RENDER_SOURCE) == 0 && !hook_is_only_installed(o) &&
-            (o->template_name != NULL && lists(generating, o->template_name)) == are_generating) {
+            (o->template_name != NULL && text_is_among(o->template_name, generating.items,
+                                                       generating.count)) == are_generating) {
             reach_source(w, o);
         }
     }
@@ -145,7 +133,7 @@ static const char *find_evaluated(struct walk *w)
             return part->path;
         }
         if (part->reads_files) {
-            return manifest_format(w->r->mem, "the files that %s reads", part->path);
+            return text_printf(w->r->mem, "the files that %s reads", part->path);
         }
     }
     return NULL;
@@ -169,8 +157,8 @@ static const char *find_doubtful(const struct walk *w)
         const bool is_sibling =
             end != NULL &&
             strncmp(part->name, own, (size_t)(end - own) + strlen("/templates/")) == 0;
-        if (has_computed_include ||
-            (is_sibling && !ends_with(part->name, "/NOTES.txt") && !has_output(w->r, part->name))) {
+        if (has_computed_include || (is_sibling && !text_ends_with(part->name, "/NOTES.txt") &&
+                                     !has_output(w->r, part->name))) {
             return part->path;
         }
     }

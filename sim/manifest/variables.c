@@ -1,5 +1,6 @@
 /* Reads the variables of a container, and the values of the downward API. */
 #include "base/sort.h"
+#include "base/text.h"
 #include "reading.h"
 
 #define VARIABLE_BYTES_MAX 131072 /* MAX_ARG_STRLEN of Linux */
@@ -32,7 +33,7 @@ static const char *format_map(struct reading *r, const struct tree *map)
 static const char *metadata_value(struct reading *r, const struct tree *at, const char *path,
                                   const char *name)
 {
-    const char *prefix = manifest_format(r->mem, "metadata.%s", name);
+    const char *prefix = text_printf(r->mem, "metadata.%s", name);
     const struct tree *map = field_map(r, r->pod_metadata, name);
     if (strncmp(path, prefix, strlen(prefix)) != 0) {
         return NULL;
@@ -123,7 +124,7 @@ static const char *read_resource(struct reading *r, const struct tree *reference
     if (amount == 0 && is_limit) {
         amount = strcmp(resource, "cpu") == 0 ? 4000 : UINT64_C(16000) << 30;
     }
-    return manifest_format(r->mem, "%llu", (unsigned long long)((amount + divisor - 1) / divisor));
+    return text_printf(r->mem, "%llu", (unsigned long long)((amount + divisor - 1) / divisor));
 }
 
 struct manifest_variable variables_downward(struct reading *r, const struct tree *source,
@@ -170,7 +171,7 @@ static void read_all_from(struct reading *r, const struct tree *source,
     for (size_t i = 0; i < entries.count && r->error == NULL; i++) {
         const struct data_entry *entry = &entries.items[i];
         add(r, source,
-            (struct manifest_variable){.name = manifest_format(r->mem, "%s%s", prefix, entry->key),
+            (struct manifest_variable){.name = text_printf(r->mem, "%s%s", prefix, entry->key),
                                        .value = (const char *)entry->bytes.ptr,
                                        .is_imported = true},
             c);

@@ -2,6 +2,7 @@
  * them is unknown. */
 #include <ctype.h>
 
+#include "base/text.h"
 #include "reading.h"
 
 /* What the text of a container, a ConfigMap or a Secret has, or what a role allows. */
@@ -117,7 +118,7 @@ static bool has_rights(struct reading *r, const struct tree *pod)
 /* The claims of a StatefulSet are named TEMPLATE-SET-ORDINAL. */
 bool workload_mounts_claim(struct reading *r, const struct object *o)
 {
-    const char *infix = manifest_format(r->mem, "-%s-", r->manifest->name);
+    const char *infix = text_printf(r->mem, "-%s-", r->manifest->name);
     TREE_EACH (volume, field_maps(r, object_pod_spec(o), "volumes")) {
         const char *claim =
             field_text(r, tree_get(volume, "persistentVolumeClaim"), "claimName", "");

@@ -109,7 +109,7 @@ void print_applications(const struct journal *journal, bool story, struct buf *o
         buf_printf(out, "%-*s", TITLE_COLUMNS, LABEL_APPS);
         print_count(out, hidden);
         buf_printf(out, " more line%s of the instances: --verbose shows them\n",
-                   hidden == 1 ? "" : "s");
+                   text_plural(hidden));
     }
 }
 

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/json.h"
+#include "base/text.h"
 #include "history/call_time.h"
 #include "journal/call_text.h"
 #include "pb/json_stream.h"
@@ -117,7 +118,7 @@ static void write_call(const struct run_calls *calls, const struct call_filter *
     buf_add_u8(out, '\n');
     if (outside > 0) {
         write_time(calls, INT64_MAX, out);
-        buf_printf(out, "  (%zu message%s at other times)\n", outside, outside == 1 ? "" : "s");
+        buf_printf(out, "  (%zu message%s at other times)\n", outside, text_plural(outside));
     }
     write_time(calls, call->end_ns, out);
     buf_add_str(out, "  -> ");

@@ -1,6 +1,7 @@
 /* Calls and requests on the failure page. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "failure.h"
 
 #define CALL_LINES    5
@@ -158,9 +159,8 @@ static void add_diverging_call(struct page *p, uint32_t index, bool is_first)
 
 static void add_about_cause(struct page *p, const char *label, const char *text, size_t rank)
 {
-    struct buf line = {.mem = p->mem};
-    buf_printf(&line, "%s%s", label, text);
-    page_paragraph(p, *text != '\0' ? buf_cstr(&line) : "", 4);
+    const char *line = text_printf(p->mem, "%s%s", label, text);
+    page_paragraph(p, *text != '\0' ? line : "", 4);
     page_add(p, PAGE_CAUSE, rank);
 }
 

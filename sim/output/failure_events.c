@@ -1,6 +1,7 @@
 /* The parts of the failure page that say what led to it, and the states of the members. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "failure.h"
 #include "scenario/driver.h"
 
@@ -185,16 +186,15 @@ void page_trace(struct page *p)
     const struct journal *journal = d->journal;
     const enum verdict verdict = d->failure->verdict;
     const bool explains = verdict != VERDICT_UNMET && verdict != VERDICT_UNDECIDED;
-    struct buf heading = {.mem = p->mem};
     if (!d->findings.has_causes) {
         return;
     }
-    buf_printf(&heading,
-               "\n  the last events that matter (%zu of %llu; causes of event %llu and changes "
-               "before it, newest last)\n",
-               d->findings.cause_count, (unsigned long long)journal->engine->event,
-               (unsigned long long)d->failure->event);
-    p->headings[PAGE_TRACE] = buf_cstr(&heading);
+    p->headings[PAGE_TRACE] = text_printf(
+        p->mem,
+        "\n  the last events that matter (%zu of %llu; causes of event %llu and changes "
+        "before it, newest last)\n",
+        d->findings.cause_count, (unsigned long long)journal->engine->event,
+        (unsigned long long)d->failure->event);
     for (size_t i = 0; i < d->findings.cause_count; i++) {
         const struct record_line *line = &journal->record->lines.items[d->findings.causes[i]];
         if (p->length == PAGE_VERBOSE || (p->length == PAGE_FULL && explains)) {

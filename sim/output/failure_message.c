@@ -2,6 +2,7 @@
  * process printed. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "failure.h"
 #include "history/call_time.h"
 #include "journal/exit_output.h"
@@ -16,13 +17,6 @@ struct message {
     enum page_part part;
     size_t paragraphs; /* that were added */
 };
-
-static const char *copy(const struct page *p, struct slice text)
-{
-    struct buf out = {.mem = p->mem};
-    buf_add_slice(&out, text);
-    return buf_cstr(&out);
-}
 
 /* Removes a line and the indented ones below it from `rest`, and returns them without the last
  * newline. */
@@ -118,7 +112,7 @@ static void add_details(struct message *m, size_t end, bool only_law)
         const bool is_result = line == layout->expected || line == layout->got;
         if (line == layout->law) {
             const bool is_told = page_has_lines(buf_cstr(&m->p->reasons), text);
-            page_paragraph(m->p, is_told ? "" : copy(m->p, text), INDENT);
+            page_paragraph(m->p, is_told ? "" : text_copy_slice(m->p->mem, text), INDENT);
             page_add(m->p, m->part, RANK_ALWAYS);
         } else if (!only_law && count > 1 && !is_result &&
                    page_has_lines(buf_cstr(&m->p->reasons), text)) {
@@ -145,9 +139,9 @@ static void add_tail(struct message *m)
 {
     const size_t begins = m->d->failure->layout.tail;
     const char *text = m->d->text;
-    const char *details =
-        copy(m->p, slice_of(text, strlen(text) - reason_from(text, begins - 1).len));
-    const char *heading = copy(m->p, reason_line(text, begins - 1));
+    const char *details = text_copy_slice(
+        m->p->mem, slice_of(text, strlen(text) - reason_from(text, begins - 1).len));
+    const char *heading = text_copy_slice(m->p->mem, reason_line(text, begins - 1));
     struct slice rest = reason_from(text, begins);
     size_t count = page_count_lines(rest);
     if (count > 0 && page_has_lines(details, reason_line(text, begins + count - 1))) {
@@ -164,7 +158,7 @@ static void add_tail(struct message *m)
     for (; count > 0; count--) {
         const struct slice line = slice_cut(&rest, '\n');
         const bool is_own = own.len > 0 && line.ptr >= own.ptr && line.ptr < own.ptr + own.len;
-        const char *shown = copy(m->p, line);
+        const char *shown = text_copy_slice(m->p->mem, line);
         const bool is_short = page_is_short(m->p);
         const size_t depth = is_short ? MIN(strspn(shown, " "), PRINT_WIDTH / 4) : 0;
         page_paragraph(m->p, is_short && is_underline(shown) ? "" : shown + depth,

@@ -83,12 +83,11 @@ static void add_other_expectations(struct page *p)
 static void add_in_full(struct page *p, const struct failure *f)
 {
     const struct diagnosis *d = diagnosis_of(p->d->journal, f);
-    struct buf origin = {.mem = p->mem};
     buf_printf(&p->text, "\n" ALSO_LABEL "%s\n", first_line(p, d->text));
     page_add(p, PAGE_OTHERS, RANK_LONG_PAGE);
     page_message(p, d, PAGE_OTHERS);
-    buf_printf(&origin, "%s; culprit: %s", d->when, d->culprit);
-    page_paragraph(p, buf_cstr(&origin), 4);
+    const char *origin = text_printf(p->mem, "%s; culprit: %s", d->when, d->culprit);
+    page_paragraph(p, origin, 4);
     bug_match_write(&f->match, 4, &p->text);
     page_add(p, PAGE_OTHERS, RANK_LONG_PAGE);
     page_contradiction(p, d, PAGE_OTHERS);
@@ -233,8 +232,8 @@ static void write_safety(const struct journal *journal, const struct failure *f,
         unsafe += sum.further[i].rule->verdict == VERDICT_UNSAFE;
     }
     buf_printf(out, "\nsafety: %llu violation%s in %llu events; %zu later step%s not run\n",
-               (unsigned long long)unsafe, unsafe == 1 ? "" : "s",
-               (unsigned long long)checks_count(journal), left, left == 1 ? "" : "s");
+               (unsigned long long)unsafe, text_plural(unsafe),
+               (unsigned long long)checks_count(journal), left, text_plural(left));
 }
 
 /* A page frees its memory at once. */
@@ -287,7 +286,7 @@ static void write_short(const struct page *p, struct buf *out)
     page_write(p, PAGE_MESSAGE, PAGE_OTHERS, out);
     page_count_hidden(p, &text);
     if (command_with_output(p->d->journal) != NULL) {
-        buf_printf(&text, "%sthe command's whole output", text.len > 0 ? ", " : "");
+        buf_printf(&text, "%sthe command's whole output", text_comma(text.len));
     }
     buf_add_str(&text, text.len > 0 ? "; see --verbose" : "");
     write_not_listed(buf_cstr(&text), out);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "failure.h"
 
 #define REASON_LINES   3
@@ -61,22 +62,23 @@ static const char *op_words(struct journal *journal, const struct op *op)
                          : op->outcome == LOAD_OK  ? *op->result != '\0' ? op->result : "ok"
                                                    : op->result;
     bool writes = op->arg != op->key;
-    return journal_text(journal, "%s: %s %s%s%.24s: %.40s", op->client, op->kind, op->key,
-                        writes ? " " : "", writes ? op->arg : "", result);
+    return text_printf(journal->mem, "%s: %s %s%s%.24s: %.40s", op->client, op->kind, op->key,
+                       writes ? " " : "", writes ? op->arg : "", result);
 }
 
 /* Returns the text of an output row; for a command of quoratectl also its result. */
 static const char *row_words(struct journal *journal, const struct row *row)
 {
     if (row->op == SIZE_MAX) {
-        return strcmp(row->who, "step") == 0 ? row->text
-                                             : journal_text(journal, "%s: %s", row->who, row->text);
+        return strcmp(row->who, "step") == 0
+                   ? row->text
+                   : text_printf(journal->mem, "%s: %s", row->who, row->text);
     }
     const struct op *op = &journal->ops.items[row->op];
-    return journal_text(journal, "quoratectl %s: %s", op->arg,
-                        op->return_ns == NEVER_NS ? "no response"
-                        : op->outcome == LOAD_OK  ? "ok"
-                                                  : op->result);
+    return text_printf(journal->mem, "quoratectl %s: %s", op->arg,
+                       op->return_ns == NEVER_NS ? "no response"
+                       : op->outcome == LOAD_OK  ? "ok"
+                                                 : op->result);
 }
 
 /* Appends a numbered paragraph. */
@@ -98,7 +100,7 @@ static size_t add_reason(struct journal *journal, size_t number, struct buf *out
     size_t lines = 0;
     for (const char *at = diagnosis_reason(journal); *at != '\0' && lines < REASON_LINES; lines++) {
         size_t len = strcspn(at, "\n");
-        add_numbered(number + lines, journal_text(journal, "%.*s", (int)len, at), out);
+        add_numbered(number + lines, text_printf(journal->mem, "%.*s", (int)len, at), out);
         at += len + (at[len] == '\n' ? 1 : 0);
     }
     return lines;

@@ -3,6 +3,7 @@
 
 #include "base/fmt.h"
 #include "base/json.h"
+#include "base/text.h"
 
 static void print_cluster(const struct figures *figures, int64_t longest_leaderless_ns,
                           struct buf *out)
@@ -19,7 +20,7 @@ static void print_cluster(const struct figures *figures, int64_t longest_leaderl
         return;
     }
     buf_printf(out, "%s%lld election%s, ", outage != NULL ? ", " : "", (long long)elections->value,
-               elections->value == 1 ? "" : "s");
+               text_plural(elections->value));
     int64_t leaderless_ns = figures_find(figures, FIGURE_WITHOUT_LEADER, GROUP_CLUSTER)->value;
     figure_write(FIGURE_WITHOUT_LEADER, leaderless_ns, out);
     buf_printf(out, " without a leader%s\n",

@@ -1,5 +1,6 @@
 /* Writes everything that a recorded run knows of one member: what it reported, and the true state
  * of its process, disk and links. */
+#include "base/text.h"
 #include "impl.h"
 #include "scenario/driver.h"
 
@@ -177,10 +178,10 @@ bool output_member_state(const struct journal *journal, const char *member, stru
     }
     if (m == NULL) {
         for (size_t i = 0; i < journal->member_count; i++) {
-            buf_printf(out, "%s%s", i > 0 ? ", " : "", journal->members[i].spec->name);
+            buf_printf(out, "%s%s", text_comma(i), journal->members[i].spec->name);
         }
         for (size_t i = 0; i < journal->instance_count; i++) {
-            buf_printf(out, "%s%s", i + journal->member_count > 0 ? ", " : "",
+            buf_printf(out, "%s%s", text_comma(i + journal->member_count),
                        journal->instances[i].name);
         }
         return false;

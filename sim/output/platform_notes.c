@@ -72,7 +72,7 @@ static void print_slowed_note(const struct journal *journal, struct buf *out)
     struct buf text = {.mem = journal->mem};
     for (size_t i = 0; i < journal->instance_count; i++) {
         if (journal->instances[i].ever_slowed) {
-            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", journal->instances[i].name);
+            buf_printf(&text, "%s%s", text_comma(text.len), journal->instances[i].name);
         }
     }
     if (text.len > 0) {

@@ -7,6 +7,7 @@
 #include "base/each.h"
 #include "base/json.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "figures/no_space.h"
 #include "manifest/warnings.h"
 #include "rules/sums.h"
@@ -43,7 +44,7 @@ static void print_header(struct printing *t, const char *build)
     const struct journal *journal = t->journal;
     buf_printf(t->out, "%s   seed %llu   %zu member%s   build %s\n", journal->s->name,
                (unsigned long long)journal->options.seed, journal->s->listed_count,
-               journal->s->listed_count == 1 ? "" : "s", build);
+               text_plural(journal->s->listed_count), build);
     if (!journal_can(journal, HAS_VIRTUAL_TIME)) {
         buf_printf(t->out, "on %s (%s): the seed repeats the faults, not the timing\n",
                    journal->options.target->version, journal->options.target->path);
@@ -142,7 +143,7 @@ static void print_unchecked(struct printing *t)
     size_t unchecked = count_unchecked(journal);
     if (!t->story && unchecked > 0) {
         buf_printf(t->out, LABEL_UNCHECKED "  %zu rule%s in this run; --verbose has the names\n",
-                   unchecked, unchecked == 1 ? "" : "s");
+                   unchecked, text_plural(unchecked));
     }
     for (enum need need = 0; need < NEED_COUNT && t->story; need++) {
         buf_clear(&text);
@@ -222,7 +223,7 @@ static void print_failed_requests(struct printing *t)
     for (size_t i = 0; i < figures.list.count; i++) {
         const struct figure *f = &figures.list.items[i];
         if (f->kind == FIGURE_SERVED) {
-            buf_printf(&text, "%s%s ", groups++ > 0 ? ", " : "",
+            buf_printf(&text, "%s%s ", text_comma(groups++),
                        scenario_group_name(journal->s, f->group));
             figure_write_summary(f, &text);
         }
@@ -502,7 +503,7 @@ static void print_course(struct printing *t, const struct run_outcome *outcome)
 static void add_counted(struct buf *out, size_t count, const char *one, const char *several)
 {
     if (count > 0) {
-        buf_printf(out, "%s%zu %s", out->len > 0 ? ", " : "", count, count == 1 ? one : several);
+        buf_printf(out, "%s%zu %s", text_comma(out->len), count, count == 1 ? one : several);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "diagnosis/diagnosis.h"
 #include "figures/app_calls.h"
 #include "figures/no_space.h"
@@ -469,11 +470,10 @@ static void print_left_out(struct printing *t, struct owners left)
     }
     buf_printf(t->out, "%*snot shown: ", NAME_MIN + 3, "");
     if (members > 0) {
-        buf_printf(t->out, "%d member%s%s", members, members == 1 ? "" : "s",
-                   instances > 0 ? ", " : "");
+        buf_printf(t->out, "%d member%s%s", members, text_plural(members), text_comma(instances));
     }
     if (instances > 0) {
-        buf_printf(t->out, "%d instance%s", instances, instances == 1 ? "" : "s");
+        buf_printf(t->out, "%d instance%s", instances, text_plural(instances));
     }
     buf_add_str(t->out, "; see --verbose\n");
 }

@@ -1,6 +1,7 @@
 /* Writes diagnoses into a results file: the origins of all failures, and the evidence for the worst
  * one, at which the timeline of a report opens. */
 #include "base/each.h"
+#include "base/text.h"
 #include "failure.h"
 
 struct evidence_row {
@@ -49,11 +50,11 @@ static void save_failure(const struct saving *s)
 
 static void save_stream_response(const struct saving *s, const struct contradicting_call *call)
 {
-    struct buf text = {.mem = s->d->journal->mem};
-    buf_printf(&text, "%s from %s: %s", call->client, call->member, call->answer);
-    save(s, (struct evidence_row){"proof", call->answered_ns, call->answered_ns, call->client,
-                                  buf_cstr(&text), NULL});
-    buf_fini(&text);
+    char *text =
+        text_printf(s->d->journal->mem, "%s from %s: %s", call->client, call->member, call->answer);
+    save(s, (struct evidence_row){"proof", call->answered_ns, call->answered_ns, call->client, text,
+                                  NULL});
+    mem_free(s->d->journal->mem, text);
 }
 
 static void save_proof(const struct saving *s)
@@ -61,14 +62,14 @@ static void save_proof(const struct saving *s)
     ARRAY_EACH (call, s->d->proof.calls->calls) {
         const int64_t end_ns = call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns;
         const bool is_stream = call->message != CALL_NONE && call->answered_ns != INT64_MAX;
-        struct buf request = {.mem = s->d->journal->mem};
-        buf_printf(&request, "%s to %s: %s", call->client, call->member, call->request);
-        save(s, (struct evidence_row){"proof", call->sent_ns, end_ns, call->client,
-                                      buf_cstr(&request), is_stream ? NULL : call->answer});
+        char *request = text_printf(s->d->journal->mem, "%s to %s: %s", call->client, call->member,
+                                    call->request);
+        save(s, (struct evidence_row){"proof", call->sent_ns, end_ns, call->client, request,
+                                      is_stream ? NULL : call->answer});
         if (is_stream) {
             save_stream_response(s, call);
         }
-        buf_fini(&request);
+        mem_free(s->d->journal->mem, request);
     }
 }
 

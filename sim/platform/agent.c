@@ -1,5 +1,6 @@
 /* Encodes the orders for agents. */
 #include "base/fmt.h"
+#include "base/text.h"
 #include "fault/lacks.h"
 #include "platform/agent_ops.h"
 #include "platform/ops.h"
@@ -26,7 +27,7 @@ void machine_refuse(struct machine *machine, const char *text)
 {
     struct platform *platform = machine->platform;
     if (platform->trouble == NULL) {
-        platform->trouble = mem_strdup(platform->mem, text, strlen(text));
+        platform->trouble = text_copy(platform->mem, text);
         platform->trouble_kind = "unsupported";
         platform->is_application_trouble = true;
         engine_stop(platform->engine);

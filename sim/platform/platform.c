@@ -2,6 +2,7 @@
 #include "platform/ops.h"
 
 #include "base/probe.h"
+#include "base/text.h"
 #include "fault/lacks.h"
 #include "platform/stand_in.h"
 
@@ -18,8 +19,8 @@ struct machine *machine_new(struct platform *platform, const char *name, const c
 {
     struct machine *machine = mem_zalloc(platform->mem, 1, platform->driver->machine_size);
     machine->platform = platform;
-    machine->name = mem_strdup(platform->mem, name, strlen(name));
-    machine->address = mem_strdup(platform->mem, address, strlen(address));
+    machine->name = text_copy(platform->mem, name);
+    machine->address = text_copy(platform->mem, address);
     machine->index = platform->machines.count;
     *ARRAY_PUSH(platform->mem, platform->machines) = machine;
     platform->driver->add_machine(machine);
@@ -42,7 +43,7 @@ struct task *task_new(struct machine *machine, const char *name)
     struct platform *platform = machine->platform;
     struct task *task = mem_zalloc(platform->mem, 1, platform->driver->task_size);
     task->machine = machine;
-    task->name = mem_strdup(platform->mem, name, strlen(name));
+    task->name = text_copy(platform->mem, name);
     *ARRAY_PUSH(platform->mem, platform->tasks) = task;
     task->number = (uint32_t)platform->tasks.count;
     platform->driver->add_task(task);

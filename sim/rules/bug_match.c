@@ -90,7 +90,7 @@ static const char *versions_text(const char *const versions[RELEASE_LINES_MAX], 
 {
     buf_clear(text);
     for (size_t i = 0; i < RELEASE_LINES_MAX && versions[i] != NULL; i++) {
-        buf_printf(text, "%s%s", i > 0 ? ", " : "", versions[i]);
+        buf_printf(text, "%s%s", text_comma(i), versions[i]);
     }
     return buf_cstr(text);
 }

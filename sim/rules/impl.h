@@ -3,6 +3,7 @@
 #define RULES_IMPL_H
 
 #include "base/json.h"
+#include "base/text.h"
 #include "rules/table.h"
 
 #define LINE_COLUMNS 100
@@ -16,7 +17,7 @@ static inline bool begins_subject(size_t rule)
 /* Appends a comma and a blank unless the list is empty. */
 static inline void list_next(struct buf *list)
 {
-    buf_add_str(list, list->len > 0 ? ", " : "");
+    buf_add_str(list, text_comma(list->len));
 }
 
 static inline void json_text(struct json *j, const char *key, const char *text)

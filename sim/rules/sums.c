@@ -47,7 +47,7 @@ static void cell(struct buf *out, int columns, uint64_t number)
 static void write_rules(const struct rule_sums *sums, struct buf *out)
 {
     buf_printf(out, "\nrules: in how many of %llu run%s (a run can count in several columns)\n",
-               (unsigned long long)sums->runs, sums->runs == 1 ? "" : "s");
+               (unsigned long long)sums->runs, text_plural(sums->runs));
     for (size_t i = 0; i < RULE_COUNT; i++) {
         const struct rule_sum *sum = &sums->rules[i];
         if (begins_subject(i)) {

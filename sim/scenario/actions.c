@@ -2,6 +2,7 @@
 #include "schema.h"
 #include "steps.h"
 
+#include "base/text.h"
 #include "base/url.h"
 
 void *action_part(void *into, const struct tree *t)
@@ -121,7 +122,6 @@ static void read_start_address(struct parser *p, void *into, const struct tree *
 static void read_start_peer(struct parser *p, void *into, const struct tree *t)
 {
     struct action *a = &((struct step_reading *)into)->step->action;
-    struct buf text = {.mem = p->mem};
     struct url url;
     if (endpoint_parse(slice_of(t->text, t->len), &url) != 0 || url.local ||
         (url.secure && p->s->tls == TLS_NOWHERE) || !is_ipv4(url.host)) {
@@ -129,9 +129,9 @@ static void read_start_peer(struct parser *p, void *into, const struct tree *t)
                        "`peer` is an IPv4 address and a port, for instance 10.0.0.9:2380");
         return;
     }
-    buf_printf(&text, "%s://%s:%d", scenario_scheme(p->s, TLS_MEMBERS), url.host, (int)url.port);
-    a->peer_url = buf_cstr(&text);
-    a->address = mem_strdup(p->mem, url.host, strlen(url.host));
+    a->peer_url = text_printf(p->mem, "%s://%s:%d", scenario_scheme(p->s, TLS_MEMBERS), url.host,
+                              (int)url.port);
+    a->address = text_copy(p->mem, url.host);
 }
 
 /* Reports a new address of the member that another machine has. */

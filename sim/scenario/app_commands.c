@@ -83,7 +83,7 @@ const char *const *app_line_arguments(const char *line, struct mem *mem)
     }
     for (struct slice rest = slice_str(args.count == 0 ? line : ""); rest.len > 0;) {
         const struct slice word = text_word(&rest);
-        *ARRAY_PUSH(mem, args) = mem_strdup(mem, (const char *)word.ptr, word.len);
+        *ARRAY_PUSH(mem, args) = text_copy_slice(mem, word);
     }
     *ARRAY_PUSH(mem, args) = NULL;
     return args.items;

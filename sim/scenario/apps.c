@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "holdings_key.h"
 #include "scenario/name.h"
 #include "schema.h"
@@ -251,10 +252,9 @@ static void add_instances(struct parser *p, struct app_spec *app)
     struct scenario *s = p->s;
     app->first = s->instance_count;
     for (size_t number = 1; number <= app->count; number++) {
-        struct buf name = {.mem = p->mem};
-        buf_printf(&name, "%s.%zu", app->name, number);
+        const char *name = text_printf(p->mem, "%s.%zu", app->name, number);
         s->instances[s->instance_count++] =
-            (struct instance_spec){.name = buf_cstr(&name), .app = s->app_count, .number = number};
+            (struct instance_spec){.name = name, .app = s->app_count, .number = number};
     }
     s->apps[s->app_count++] = *app;
 }

@@ -1,6 +1,7 @@
 /* Reads and writes `calls`: requests of etcd's API, and pauses between them. Reading also gives the
  * input of the client in load/script.h. */
 #include "base/assert.h"
+#include "base/text.h"
 #include "call_request.h"
 #include "load/script.h"
 #include "schema.h"
@@ -209,7 +210,7 @@ static const char *title_of(const struct ctl_action *ctl, struct mem *mem)
         if (!call_item_sends(item) || (title.len > TITLE_BYTES && ++more > 0)) {
             continue;
         }
-        buf_add_str(&title, title.len > 0 ? ", " : "");
+        buf_add_str(&title, text_comma(title.len));
         if (item->times > 1) {
             buf_printf(&title, "%llu x ", (unsigned long long)item->times);
         }
@@ -266,7 +267,6 @@ void scenario_step_calls(struct scenario *s, size_t step, const char *yaml, stru
 
 void scenario_set_snapshot_writes(struct ctl_action *ctl, uint64_t writes, struct mem *mem)
 {
-    struct buf number = {.mem = mem};
     if (ctl->script == NULL || strstr(ctl->script, " " SNAPSHOT_WRITES " ") == NULL) {
         return;
     }
@@ -276,8 +276,8 @@ void scenario_set_snapshot_writes(struct ctl_action *ctl, uint64_t writes, struc
         item->times = item->until_snapshot ? writes : item->times;
         item->until_snapshot = false;
     }
-    buf_printf(&number, " %llu ", (unsigned long long)writes);
-    ctl->script = scenario_replace(mem, ctl->script, " " SNAPSHOT_WRITES " ", buf_cstr(&number));
+    const char *number = text_printf(mem, " %llu ", (unsigned long long)writes);
+    ctl->script = scenario_replace(mem, ctl->script, " " SNAPSHOT_WRITES " ", number);
     ctl->text = title_of(ctl, mem);
 }
 

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "ctl/line.h"
 #include "scenario/command.h"
 #include "scenario/scenario.h"
@@ -28,14 +29,12 @@ void ctl_action_prepend(struct ctl_action *ctl, const char *word, struct mem *me
 {
     struct word *words = mem_zalloc(mem, ctl->word_count + 1, sizeof(words[0]));
     struct word_part *part = mem_alloc(mem, sizeof(*part));
-    struct buf text = {.mem = mem};
     *part = (struct word_part){.kind = PART_TEXT, .text = word};
     words[0] = (struct word){part, 1};
     for (size_t i = 0; i < ctl->word_count; i++) {
         words[i + 1] = ctl->words[i];
     }
-    buf_printf(&text, "%s %s", word, ctl->text);
-    ctl->text = buf_cstr(&text);
+    ctl->text = text_printf(mem, "%s %s", word, ctl->text);
     ctl->words = words;
     ctl->word_count++;
     (void)ctl_action_parse(ctl, mem);

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/text.h"
 
 /* The word of a command that is being read. */
 struct maker {
@@ -21,9 +22,8 @@ static void part_add(struct maker *k, struct word_part part)
 static void flush_text(struct maker *k)
 {
     if (k->text.len > 0) {
-        part_add(k, (struct word_part){
-                        .kind = PART_TEXT,
-                        .text = mem_strdup(k->p->mem, (const char *)k->text.ptr, k->text.len)});
+        part_add(k, (struct word_part){.kind = PART_TEXT,
+                                       .text = text_copy_slice(k->p->mem, buf_slice(&k->text))});
         buf_clear(&k->text);
     }
 }

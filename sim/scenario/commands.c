@@ -1,5 +1,6 @@
 /* Reads the actions of steps that run quoratectl: `ctl`, and its short forms `transfer` and
  * `compact`. */
+#include "base/text.h"
 #include "ctl/line.h"
 #include "scenario/command.h"
 #include "steps.h"
@@ -46,16 +47,14 @@ void command_check(struct parser *p, const struct step_reading *r)
 /* Returns the right form if a membership command has a name in the place of an ID; else NULL. */
 static const char *name_for_id(struct parser *p, const struct ctl_line *line)
 {
-    struct buf why = {.mem = p->mem};
     uint64_t id = 0;
     if (strcmp(line->name, "member") != 0 || strcmp(line->subcommand, "add") == 0 ||
         line->argument == NULL || member_spec_find(p->s, line->argument) < 0 ||
         slice_hex_to_u64(slice_str(line->argument), &id) == 0) {
         return NULL;
     }
-    buf_printf(&why, "it needs the member's ID: \"member %s ${%s.id}\"", line->subcommand,
-               line->argument);
-    return buf_cstr(&why);
+    return text_printf(p->mem, "it needs the member's ID: \"member %s ${%s.id}\"", line->subcommand,
+                       line->argument);
 }
 
 void action_ctl(struct parser *p, void *into, const struct tree *t)
@@ -132,7 +131,6 @@ void action_transfer(struct parser *p, void *into, const struct tree *t)
 {
     struct step_reading *r = into;
     struct ctl_action *ctl = &r->step->action.ctl;
-    struct buf text;
     struct who who;
     if (!action_begin(p, r, t, ACTION_CTL, "transfer") || !value_who(p, t, &who)) {
         return;
@@ -149,9 +147,7 @@ void action_transfer(struct parser *p, void *into, const struct tree *t)
                                    .text = name,
                                    .member = who.member,
                                    .at = t->at});
-    buf_init(&text, p->mem);
-    buf_printf(&text, "move-leader ${%s.id}", name);
-    ctl->text = buf_cstr(&text);
+    ctl->text = text_printf(p->mem, "move-leader ${%s.id}", name);
     who_add(p, &ctl->via, (struct who){.kind = WHO_LEADER, .at = t->at});
 }
 
@@ -187,7 +183,6 @@ void action_compact(struct parser *p, void *into, const struct tree *t)
     struct step_reading *r = into;
     struct ctl_action *ctl = &r->step->action.ctl;
     struct word_part part;
-    struct buf line;
     const char *text;
     if (!action_begin(p, r, t, ACTION_CTL, "compact") || !value_text(p, t, "`compact`", &text)) {
         return;
@@ -200,7 +195,5 @@ void action_compact(struct parser *p, void *into, const struct tree *t)
         return;
     }
     set_command(p, ctl, "compaction", part);
-    buf_init(&line, p->mem);
-    buf_printf(&line, "compaction %s", text);
-    ctl->text = buf_cstr(&line);
+    ctl->text = text_printf(p->mem, "compaction %s", text);
 }

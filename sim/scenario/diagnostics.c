@@ -1,6 +1,7 @@
 #include "scenario/diagnostics.h"
 
 #include "base/sort.h"
+#include "base/text.h"
 
 void diagnostic_add(struct diagnostics *m, struct position at, const char *format, ...)
 {
@@ -34,7 +35,7 @@ void diagnostic_add(struct diagnostics *m, struct position at, const char *forma
     m->count++;
     struct diagnostic *one = &m->items[m->kept++];
     one->at = at;
-    one->text = mem_strdup(m->mem, (const char *)text.ptr, text.len);
+    one->text = text_copy_slice(m->mem, buf_slice(&text));
     buf_fini(&text);
 }
 

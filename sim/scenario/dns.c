@@ -1,5 +1,6 @@
 /* The map `dns`: records of the name server, at the top level and in steps. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "parser.h"
 
@@ -39,7 +40,7 @@ static void read_servers(struct parser *p, const struct tree *t, struct dns_reco
             continue;
         }
         record->servers[record->server_count++] =
-            (struct dns_server){mem_strdup(p->mem, url.host, strlen(url.host)), url.port};
+            (struct dns_server){text_copy(p->mem, url.host), url.port};
     }
 }
 

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/text.h"
 
 #define ROUNDS_MAX           1000
 #define CONDITIONS_BYTES_MAX (UINT64_C(1) << 30)
@@ -106,7 +107,7 @@ static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
     }
     struct tree *out = mem_zalloc(p->mem, 1, sizeof(*out));
     *out = *t;
-    out->text = mem_strdup(p->mem, (const char *)text.ptr, text.len);
+    out->text = text_copy_slice(p->mem, buf_slice(&text));
     out->len = text.len;
     out->one_line = false;
     return out;

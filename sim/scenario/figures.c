@@ -2,6 +2,8 @@
  * `latency: {app: {p99: "<= 400ms"}}`. */
 #include "figures.h"
 
+#include "base/text.h"
+
 static bool find_group(const struct scenario *s, const char *name, size_t *group)
 {
     const int64_t probe_ns[] = {s->probe.put_ns, s->probe.get_ns, s->probe.serializable_ns};
@@ -138,13 +140,12 @@ static void add(struct parser *p, struct figure_expects *list, enum figure_kind 
                 const struct tree *t)
 {
     struct figure_expect e = {.kind = kind, .group = group, .step = 1, .text = t->text};
-    struct buf what = {.mem = p->mem};
-    buf_printf(&what, "`%s`", figure_types[kind].name);
-    if (fits_scope(p, kind, group, t->at) && read_comparison(p, t, buf_cstr(&what), &e)) {
+    char *what = text_printf(p->mem, "`%s`", figure_types[kind].name);
+    if (fits_scope(p, kind, group, t->at) && read_comparison(p, t, what, &e)) {
         list->items = mem_resize(p->mem, list->items, (list->count + 1) * sizeof(e));
         list->items[list->count++] = e;
     }
-    buf_fini(&what);
+    mem_free(p->mem, what);
 }
 
 void figure_expect_read(struct parser *p, struct figure_expects *list, enum figure_kind kind,

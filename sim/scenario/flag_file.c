@@ -1,6 +1,7 @@
 #include "scenario/flag_file.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "scenario/tree.h"
 
 /* The file has these in nanoseconds. */
@@ -19,10 +20,8 @@ static bool is_duration(const char *name)
 
 static struct flag flag_of(const char *key, const char *value, struct mem *mem)
 {
-    struct buf text = {.mem = mem};
-    buf_printf(&text, "%s%s", value, is_duration(key) ? "ns" : "");
-    return (struct flag){.name = scenario_replace(mem, key, "catch-up", "catchup"),
-                         .value = buf_cstr(&text)};
+    const char *text = text_printf(mem, "%s%s", value, is_duration(key) ? "ns" : "");
+    return (struct flag){.name = scenario_replace(mem, key, "catch-up", "catchup"), .value = text};
 }
 
 static size_t key_count(const struct tree *t)

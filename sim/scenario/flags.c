@@ -2,6 +2,7 @@
  * a run. */
 #include "schema.h"
 
+#include "base/text.h"
 #include "server/flags.h"
 
 #define NAMES_MAX 256
@@ -90,7 +91,7 @@ static const char *read_name(struct parser *p, const struct tree *key)
     }
     /* ETCD_ELECTION_TIMEOUT, as in a unit or a container */
     word += slice_starts_with(slice_str(word), "ETCD_") ? 5 : 0;
-    char *lower = mem_strdup(p->mem, word, strlen(word));
+    char *lower = text_copy(p->mem, word);
     for (char *c = lower; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? '-' : *c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
     }
@@ -159,7 +160,7 @@ static void read_flag(struct parser *p, struct flag_list *list, const struct tre
         convert_unit(p, value, &flag);
         /* The testbed reads only one spelling of each value. */
         flag.value = server_flag_canonical(flag.name, flag.value, digits);
-        flag.value = flag.value == digits ? mem_strdup(p->mem, digits, strlen(digits)) : flag.value;
+        flag.value = flag.value == digits ? text_copy(p->mem, digits) : flag.value;
         list->items = mem_resize(p->mem, list->items, (list->count + 1) * sizeof(flag));
         list->items[list->count++] = flag;
     }

@@ -295,7 +295,7 @@ static size_t write_prefixes(const struct holding_list *list, enum holding_kind 
         if (holding->kind != kind) {
             continue;
         }
-        buf_printf(out, "%s%s", count++ > 0 ? ", " : "", holding->count > 0 ? "{" : "");
+        buf_printf(out, "%s%s", text_comma(count++), holding->count > 0 ? "{" : "");
         write_text(out, holding_key_text(holding->prefix, out->mem));
         if (holding->count > 0) {
             buf_printf(out, ": %llu%s}", (unsigned long long)holding->count,

@@ -5,11 +5,6 @@
 #include "base/text.h"
 #include "scenario/inputs.h"
 
-static const char *copy(struct slice text, struct mem *mem)
-{
-    return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
-}
-
 bool run_input_is_list(const struct run_input *row)
 {
     switch (row->type) {
@@ -42,16 +37,16 @@ static const char *single_text(const struct run_input *row, const void *field, s
     case RUN_INPUT_NUMBER: {
         const uint64_t number = *(const uint64_t *)field;
         fmt(text, sizeof(text), "%llu", (unsigned long long)number);
-        return number != 0 && number != UINT64_MAX ? copy(slice_str(text), mem) : NULL;
+        return number != 0 && number != UINT64_MAX ? text_copy(mem, text) : NULL;
     }
     case RUN_INPUT_TIME: {
         const int64_t time_ns = *(const int64_t *)field;
         duration_format(text, sizeof(text), time_ns);
-        return time_ns > 0 && time_ns != INT64_MAX ? copy(slice_str(text), mem) : NULL;
+        return time_ns > 0 && time_ns != INT64_MAX ? text_copy(mem, text) : NULL;
     }
     case RUN_INPUT_CHOICE: {
         const unsigned index = *(const unsigned *)field;
-        return index != 0 ? copy(choice_at(row, index), mem) : NULL;
+        return index != 0 ? text_copy_slice(mem, choice_at(row, index)) : NULL;
     }
     default: return *(const char *const *)field;
     }

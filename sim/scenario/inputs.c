@@ -2,12 +2,12 @@
 
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/text.h"
 
 static void add_pair(struct text_list *list, const char *name, const char *value, struct mem *mem)
 {
-    struct buf text = {.mem = mem};
-    buf_printf(&text, "%s=%s", name, value);
-    text_list_add(list, buf_cstr(&text), mem);
+    const char *text = text_printf(mem, "%s=%s", name, value);
+    text_list_add(list, text, mem);
 }
 
 static void take_target(struct run_inputs *inputs, const struct target *target, struct mem *mem)

@@ -1,5 +1,6 @@
 /* Reads the words by which steps, conditions and sites mean instances of applications: "worker",
  * "worker.2", "worker.leader". */
+#include "base/text.h"
 #include "steps.h"
 
 static const char *const suffixes[] = {[WHO_APP] = "",
@@ -44,10 +45,8 @@ bool host_at(struct parser *p, const char *word, struct position at, struct who 
     }
     for (enum who_kind kind = WHO_APP; kind <= WHO_APP_FOLLOWERS; kind++) {
         if (strcmp(word + strlen(app->name), suffixes[kind]) == 0) {
-            *out = (struct who){.kind = kind,
-                                .member = (size_t)index,
-                                .at = at,
-                                .word = mem_strdup(p->mem, word, strlen(word))};
+            *out = (struct who){
+                .kind = kind, .member = (size_t)index, .at = at, .word = text_copy(p->mem, word)};
             return kind == WHO_APP || app_has_leaders(p, (size_t)index, at);
         }
     }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 
 /* Highest drift of a clock, in both directions. Quartz clocks drift by less than 100 ppm, and time
  * daemons correct them by at most 500 ppm. */
@@ -195,7 +196,7 @@ void scenario_step_source(const struct scenario *s, struct step *step, struct me
     buf_init(&text, mem);
     buf_printf(&text, "%s: {member: [", action_rows[a->kind].key);
     for (size_t i = 0; i < a->who.count; i++) {
-        buf_printf(&text, "%s%s", i > 0 ? ", " : "", scenario_who_name(s, &a->who.items[i]));
+        buf_printf(&text, "%s%s", text_comma(i), scenario_who_name(s, &a->who.items[i]));
     }
     buf_add_str(&text, "]");
     if (a->kind == ACTION_CLOCK) {

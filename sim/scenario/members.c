@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "ctl/line.h"
 #include "scenario/name.h"
@@ -93,12 +94,10 @@ static bool is_host_taken(const struct parser *p, const char *host)
 
 const char *scenario_url_host(const char *host, struct mem *mem)
 {
-    struct buf text = {.mem = mem};
     if (!host_is_ipv6(host)) {
         return host;
     }
-    buf_printf(&text, "[%s]", host);
-    return buf_cstr(&text);
+    return text_printf(mem, "[%s]", host);
 }
 
 static char *format_url(struct parser *p, enum tls_scope scope, const char *host, uint16_t port)
@@ -107,7 +106,7 @@ static char *format_url(struct parser *p, enum tls_scope scope, const char *host
     buf_init(&url, p->mem);
     buf_printf(&url, "%s://%s:%d", scenario_scheme(p->s, scope), scenario_url_host(host, p->mem),
                (int)port);
-    return mem_strdup(p->mem, (const char *)url.ptr, url.len);
+    return text_copy_slice(p->mem, buf_slice(&url));
 }
 
 /* Adds a member, or returns NULL if there are too many. By default the n-th member has the address
@@ -133,7 +132,7 @@ static void member_place(struct parser *p, struct member_spec *m)
     char host[32];
     if (m->host == NULL) {
         fmt(host, sizeof(host), "10.0.0.%d", (int)(m - p->s->members) + 1);
-        m->host = mem_strdup(p->mem, host, strlen(host));
+        m->host = text_copy(p->mem, host);
     }
     if (p->naming != NULL) {
         m->dns_name = NULL;
@@ -141,13 +140,11 @@ static void member_place(struct parser *p, struct member_spec *m)
         m->peer_port = p->naming->peer_port;
     }
     if (m->dns_name == NULL && p->s->pod_domain != NULL) {
-        struct buf name = {.mem = p->mem};
         if (strlen(m->name) > POD_NAME_MAX) {
             diagnostic_add(p->m, m->at, "the name of a pod has at most %d characters",
                            POD_NAME_MAX);
         }
-        buf_printf(&name, "%s.%s", m->name, p->s->pod_domain);
-        m->dns_name = buf_cstr(&name);
+        m->dns_name = text_printf(p->mem, "%s.%s", m->name, p->s->pod_domain);
     }
     m->peer_url = format_url(p, TLS_MEMBERS, m->host, m->peer_port);
     if (m->dns_name != NULL) {
@@ -231,7 +228,7 @@ static void read_address(struct parser *p, struct member_reading *r, const struc
         if (other != NULL) {
             diagnostic_add(p->m, t->at, "%s is the host of \"%s\"", url.host, other->name);
         }
-        r->spec->host = mem_strdup(p->mem, url.host, strlen(url.host));
+        r->spec->host = text_copy(p->mem, url.host);
     }
     *port = url.port;
 }
@@ -329,7 +326,7 @@ static void read_number(struct parser *p, const struct tree *t)
     for (uint64_t i = 1; i <= high; i++) {
         char name[16];
         fmt(name, sizeof(name), "n%d", (int)i);
-        struct member_spec *m = member_new(p, mem_strdup(p->mem, name, strlen(name)), t->at);
+        struct member_spec *m = member_new(p, text_copy(p->mem, name), t->at);
         m->listed = true;
         member_place(p, m);
     }
@@ -449,7 +446,7 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
                        m->name);
     }
     m->startable = !is_host_taken(p, url.host) && !host_is_ipv6(url.host);
-    m->host = mem_strdup(p->mem, url.host, strlen(url.host));
+    m->host = text_copy(p->mem, url.host);
     m->peer_port = url.port;
 }
 
@@ -459,7 +456,7 @@ static void place_at_free_host(struct parser *p, struct member_spec *m)
     char host[32];
     for (int n = (int)(m - p->s->members) + 1; m->host == NULL; n++) {
         fmt(host, sizeof(host), "10.0.%d.%d", n / 256, n % 256);
-        m->host = is_host_taken(p, host) ? NULL : mem_strdup(p->mem, host, strlen(host));
+        m->host = is_host_taken(p, host) ? NULL : text_copy(p->mem, host);
     }
 }
 

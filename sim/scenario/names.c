@@ -1,4 +1,5 @@
 #include "base/duration.h"
+#include "base/text.h"
 #include "parser.h"
 
 void scenario_step_name(const struct scenario *s, size_t index, struct buf *out)
@@ -63,7 +64,7 @@ bool scenario_compare(const struct compare *c, int64_t value)
 static void add_whos(const struct scenario *s, const struct who_list *list, struct buf *buf)
 {
     for (size_t i = 0; i < list->count; i++) {
-        buf_printf(buf, "%s%s", i > 0 ? ", " : "", scenario_who_name(s, &list->items[i]));
+        buf_printf(buf, "%s%s", text_comma(i), scenario_who_name(s, &list->items[i]));
     }
 }
 

@@ -6,6 +6,7 @@
 #include "base/encoding.h"
 #include "base/list.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "scenario/name.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
@@ -486,7 +487,7 @@ static struct parsed_file *read_file(struct slice text, const struct amendment *
     struct parsed_file *file = mem_zalloc(mem, 1, sizeof(*file));
     file->pool = pool;
     file->users = 1;
-    file->text = slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len);
+    file->text = slice_of(text_copy_slice(mem, text), text.len);
     struct tree *root = tree_read(text, m, mem);
     if (amendment != NULL && root != NULL && root->kind == TREE_MAP) {
         amendment->apply(amendment, root, m, mem);
@@ -516,7 +517,7 @@ static struct scenario *parse_case(struct parser p, const char *path, size_t whi
     parsed->which = which;
     file->users++;
     s->pool = pool;
-    s->path = mem_strdup(mem, path, strlen(path));
+    s->path = text_copy(mem, path);
     s->about = "";
     s->settle = true;
     s->settle_ns = SCENARIO_SETTLE_NS;
@@ -535,7 +536,7 @@ static struct scenario *parse_case(struct parser p, const char *path, size_t whi
         struct buf name;
         buf_init(&name, mem);
         buf_printf(&name, "%s.%s", s->name, e.name);
-        s->name = mem_strdup(mem, (const char *)name.ptr, name.len);
+        s->name = text_copy_slice(mem, buf_slice(&name));
         s->case_name = e.name;
         buf_fini(&name);
     }

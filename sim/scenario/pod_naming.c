@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "parser.h"
 
 /* Returns the NAME- of the first member. */
@@ -86,7 +87,7 @@ void scenario_name_pods(struct scenario **cases, const struct pod_naming *naming
         struct scenario *old = *cases;
         struct scenario *s = scenario_has_ordinals(old) ? parse_with_naming(old, naming) : NULL;
         if (s != NULL) {
-            s->name = mem_strdup(mem_pool_mem(s->pool), old->name, strlen(old->name));
+            s->name = text_copy(mem_pool_mem(s->pool), old->name);
             s->unused_step = old->unused_step;
             s->unused_expectation = old->unused_expectation;
             s->next = old->next;

@@ -1,4 +1,5 @@
 /* Reads `pods`, which puts the members behind a headless service. */
+#include "base/text.h"
 #include "schema.h"
 
 #define POD_DOMAIN     "etcd.default.svc.cluster.local"
@@ -31,7 +32,7 @@ void pods_read(struct parser *p, void *into, const struct tree *t)
     p->s->pod_domain = POD_DOMAIN;
     MAP_READ(p, t, "`pods`", pods_keys, into);
     if (p->naming != NULL) {
-        p->s->pod_domain = mem_strdup(p->mem, p->naming->domain, strlen(p->naming->domain));
+        p->s->pod_domain = text_copy(p->mem, p->naming->domain);
     }
 }
 

@@ -1,6 +1,7 @@
 /* Reads `reaches` and `sweep`. */
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "expand.h"
 #include "schema.h"
 #include "write.h"
@@ -75,7 +76,7 @@ static const char *words_of(struct parser *p, const struct tree *item)
         if (value != NULL && reach_keys[i].read == read_when) {
             buf_add_str(&text, value->text);
         } else if (value != NULL) {
-            buf_printf(&text, "%s%s %s", text.len > 0 ? ", " : "", reach_keys[i].name, value->text);
+            buf_printf(&text, "%s%s %s", text_comma(text.len), reach_keys[i].name, value->text);
         }
     }
     return buf_cstr(&text);

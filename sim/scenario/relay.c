@@ -10,6 +10,7 @@
  * also retries a failed put or get every second, for the driver's `recovery_seconds`. A
  * recording has the written-out steps, marked with `relay-part` so that they keep their retries. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "expand.h"
 #include "steps.h"
 #include "write.h"
@@ -126,8 +127,8 @@ static const struct tree *read_steps(struct parser *p, struct slice text, struct
         place(steps, at);
     }
     if (steps != NULL && is_shared) {
-        p->file->relays[p->file->relay_count++] = (struct shared_relay){
-            slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len), steps};
+        p->file->relays[p->file->relay_count++] =
+            (struct shared_relay){slice_of(text_copy_slice(mem, text), text.len), steps};
     }
     return steps;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 
 /* `go test` also names a temporary directory for counters, which only the test binary uses. It is
  * gone when the run is repeated. */
@@ -83,9 +84,7 @@ const char *report_file_path(const char *const *words, size_t index)
 
 const char *report_file_name(size_t index, struct mem *mem)
 {
-    struct buf name = {.mem = mem};
-    buf_printf(&name, "report-%zu", index);
-    return buf_cstr(&name);
+    return text_printf(mem, "report-%zu", index);
 }
 
 const char *const *report_files_redirect(const char *const *words, const char *directory,

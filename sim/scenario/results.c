@@ -1,4 +1,5 @@
 /* Placeholders for what an earlier step has returned, such as ${grant.lease}. */
+#include "base/text.h"
 #include "parser.h"
 
 static const char *const fields[RESULT_FIELDS] = {"lease", "revision", "value", "output"};
@@ -37,11 +38,10 @@ struct result_use *result_read(struct parser *p, const char *inside, struct posi
             "\"%s\"",
             label, label, label, label, dot + 1);
     }
-    struct buf mark = {.mem = p->mem};
-    buf_printf(&mark, "${%s}", inside);
+    const char *mark = text_printf(p->mem, "${%s}", inside);
     ctl->uses = mem_resize(p->mem, ctl->uses, (ctl->use_count + 1) * sizeof(ctl->uses[0]));
-    ctl->uses[ctl->use_count] = (struct result_use){
-        .text = buf_cstr(&mark), .step = step, .field = (enum result_field)field};
+    ctl->uses[ctl->use_count] =
+        (struct result_use){.text = mark, .step = step, .field = (enum result_field)field};
     return &ctl->uses[ctl->use_count++];
 }
 

@@ -1,4 +1,5 @@
 /* Reads and names the members that a step means: by name, by role or by site. */
+#include "base/text.h"
 #include "parser.h"
 
 static const char *const roles[] = {
@@ -22,7 +23,7 @@ const char *known_members(struct parser *p)
     buf_init(&list, p->mem);
     for (size_t i = 0; i < p->s->member_count; i++) {
         const struct member_spec *member = &p->s->members[i];
-        buf_printf(&list, "%s%s", i > 0 ? ", " : "", member->name);
+        buf_printf(&list, "%s%s", text_comma(i), member->name);
         if (!member->listed && member->added_by != SIZE_MAX) {
             buf_printf(&list, " (added by step at line %d)", p->s->steps[member->added_by].at.line);
         }

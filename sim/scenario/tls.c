@@ -1,4 +1,5 @@
 /* Reads `tls`, and the steps `renew-certificate`, `expire-certificate` and `trust`. */
+#include "base/text.h"
 #include "schema.h"
 #include "steps.h"
 
@@ -146,7 +147,7 @@ void tls_title(const struct scenario *s, const struct action *a, struct buf *tit
     const char *joint = a->tls.change == TLS_TRUST ? " trust " : " from ";
     buf_add_str(title, before[a->tls.change]);
     for (size_t i = 0; i < a->who.count; i++) {
-        buf_printf(title, "%s%s", i > 0 ? ", " : "", scenario_who_name(s, &a->who.items[i]));
+        buf_printf(title, "%s%s", text_comma(i), scenario_who_name(s, &a->who.items[i]));
     }
     buf_printf(title, "%s", !a->tls.clients ? "" : a->who.count > 0 ? ", " CLIENTS : CLIENTS);
     if (a->tls.authorities == (1U << AUTHORITIES) - 1) {

@@ -3,6 +3,7 @@
 #include <yaml.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "scenario/documents.h"
 
 #define MAP_KEYS_MAX 4096
@@ -110,7 +111,7 @@ static struct tree *anchored(struct reading *r, const yaml_char_t *name, struct 
 {
     if (name != NULL) {
         struct anchor *a = mem_zalloc(r->mem, 1, sizeof(*a));
-        a->name = mem_strdup(r->mem, (const char *)name, strlen((const char *)name));
+        a->name = text_copy(r->mem, (const char *)name);
         a->tree = t;
         a->before = r->anchors;
         r->anchors = a;

@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 
 void unknown_word(struct parser *p, struct position at, const char *kind, const char *word,
                   const char *const *candidates, size_t count)
@@ -15,7 +16,7 @@ void unknown_word(struct parser *p, struct position at, const char *kind, const 
     struct buf list;
     buf_init(&list, p->mem);
     for (size_t i = 0; i < count; i++) {
-        buf_printf(&list, "%s%s", i > 0 ? ", " : "", candidates[i]);
+        buf_printf(&list, "%s%s", text_comma(i), candidates[i]);
     }
     diagnostic_add(p->m, at, "unknown %s \"%s\"; known here: %s", kind, word, buf_cstr(&list));
     buf_fini(&list);

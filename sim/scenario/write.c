@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "rules/triggers.h"
 #include "scenario/cases.h"
 
@@ -86,7 +87,7 @@ void write_tree(struct buf *out, const struct tree *t)
     }
     buf_add_u8(out, map ? '{' : '[');
     for (size_t i = 0; i < t->count; i++) {
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         if (map) {
             write_text(out, t->keys[i]->text);
             buf_add_str(out, ": ");
@@ -100,7 +101,7 @@ void write_flags(struct buf *out, const struct flag_list *flags)
 {
     buf_add_str(out, "flags: {");
     for (size_t i = 0; i < flags->count; i++) {
-        buf_printf(out, "%s%s: ", i > 0 ? ", " : "", flags->items[i].name);
+        buf_printf(out, "%s%s: ", text_comma(i), flags->items[i].name);
         write_text(out, flags->items[i].value);
     }
     buf_add_u8(out, '}');
@@ -115,7 +116,7 @@ static void add_record(const struct dns_record *record, struct buf *out)
     } else if (record->servers != NULL) {
         buf_add_u8(out, '[');
         for (size_t i = 0; i < record->server_count; i++) {
-            buf_printf(out, "%s\"%s:%d\"", i > 0 ? ", " : "", record->servers[i].host,
+            buf_printf(out, "%s\"%s:%d\"", text_comma(i), record->servers[i].host,
                        (int)record->servers[i].port);
         }
         buf_add_u8(out, ']');
@@ -128,7 +129,7 @@ void write_dns(const struct dns_list *dns, struct buf *out)
 {
     buf_add_str(out, "dns: {");
     for (size_t i = 0; i < dns->count; i++) {
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         add_record(&dns->items[i], out);
     }
     buf_add_u8(out, '}');
@@ -160,7 +161,7 @@ static void add_members(const struct scenario *s, const char *key, size_t from, 
     buf_printf(out, "%s: %c", key, usual ? '[' : '{');
     for (size_t i = from; i < to; i++) {
         const struct member_spec *m = &s->members[i];
-        buf_printf(out, "%s%s", i > from ? ", " : "", m->name);
+        buf_printf(out, "%s%s", text_comma(i - from), m->name);
         if (!usual) {
             const char *open = host_is_ipv6(m->host) ? "[" : "";
             const char *close = host_is_ipv6(m->host) ? "]" : "";
@@ -494,7 +495,7 @@ static void write_hosts_list(const char *key, const struct text_list *list, stru
     }
     buf_printf(out, ", %s: [", key);
     for (size_t i = 0; i < list->count; i++) {
-        buf_printf(out, "%s\"%s\"", i > 0 ? ", " : "", list->items[i]);
+        buf_printf(out, "%s\"%s\"", text_comma(i), list->items[i]);
     }
     buf_add_u8(out, ']');
 }

@@ -3,6 +3,7 @@
 #include "write.h"
 
 #include "base/assert.h"
+#include "base/text.h"
 
 struct writer {
     const struct scenario *s;
@@ -20,7 +21,7 @@ static void add_list(const struct scenario *s, const struct who_list *list, stru
 {
     buf_add_u8(out, '[');
     for (size_t i = 0; i < list->count; i++) {
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         buf_add_str(out, scenario_who_name(s, &list->items[i]));
     }
     buf_add_u8(out, ']');
@@ -43,7 +44,7 @@ static void add_arrow(const struct writer *w, const struct action *a)
     for (size_t side = 0; side < 2; side++) {
         buf_add_str(&text, side == 0 ? "" : a->link.both ? " <-> " : " -> ");
         for (size_t i = 0; i < a->groups[side].count; i++) {
-            buf_add_str(&text, i > 0 ? ", " : "");
+            buf_add_str(&text, text_comma(i));
             buf_add_str(&text, scenario_who_name(w->s, &a->groups[side].items[i]));
         }
     }

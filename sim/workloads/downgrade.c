@@ -3,6 +3,7 @@
 #include "arguments.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "pb/newer.pb-c.h"
 
 #define TIMEOUT_NS (5 * SEC_NS) /* that of etcdctl */
@@ -46,7 +47,7 @@ static bool read_request(struct env *env, Newerpb__DowngradeRequest *request)
         if (strcmp(env->args[env->arg_count - words], actions[action]) == 0) {
             const char *version = words == 2 ? env->args[env->arg_count - 1] : "";
             request->action = (Newerpb__DowngradeRequest__Action)action;
-            request->version = mem_strdup(env->mem, version, strlen(version));
+            request->version = text_copy(env->mem, version);
             return true;
         }
     }

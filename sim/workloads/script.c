@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/duration.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "client/newer.h"
 #include "pb/json.h"
 #include "script_line.h"
@@ -132,8 +133,8 @@ static struct client *open_client(struct script *s, const struct script_line *li
                                    .window_bytes =
                                        line->window > 0 ? (uint32_t)line->window : WINDOW_BYTES};
     if (name.len > 0) {
-        config.user = mem_strdup(mem, (const char *)name.ptr, name.len);
-        config.password = mem_strdup(mem, (const char *)password.ptr, password.len);
+        config.user = text_copy_slice(mem, name);
+        config.password = text_copy_slice(mem, password);
         config.login_timeout_ns = SCRIPT_TIMEOUT_NS;
     }
     /* quoratectl gets backups in a format of its own, which `ctl: snapshot save` asks for. */

@@ -3,6 +3,7 @@
 #include "rpc/rpc.h"
 
 #include "auth/access.h"
+#include "base/text.h"
 #include "node.h"
 
 struct query {
@@ -34,7 +35,7 @@ static char **names_of_table(struct mem *mem, const struct auth_table *table)
     char **names = mem_zalloc(mem, table->count, sizeof(*names));
     for (size_t i = 0; i < table->count; i++) {
         struct slice name = table->items[i]->name;
-        names[i] = mem_strdup(mem, (const char *)name.ptr, name.len);
+        names[i] = text_copy_slice(mem, name);
     }
     return names;
 }
@@ -43,7 +44,7 @@ static char **names_of_roles(struct mem *mem, const struct auth_user *user)
 {
     char **names = mem_zalloc(mem, user->role_count, sizeof(*names));
     for (size_t i = 0; i < user->role_count; i++) {
-        names[i] = mem_strdup(mem, (const char *)user->roles[i].ptr, user->roles[i].len);
+        names[i] = text_copy_slice(mem, user->roles[i]);
     }
     return names;
 }

@@ -15,6 +15,7 @@
  * STATE_VERSION_LATER). */
 #include "base/fmt.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "links/links.h"
 #include "log/consensus.h"
 #include "node.h"
@@ -146,7 +147,7 @@ bool level_missing(struct server *server, unsigned level, bool unknown_too)
         const struct member *member = server->members.members[i];
         int its = level_of(server, member);
         if (its < (int)level && (its >= 0 || unknown_too)) {
-            buf_printf(&names, "%s%.*s (%llx%s)", names.len > 0 ? ", " : "", (int)member->name.len,
+            buf_printf(&names, "%s%.*s (%llx%s)", text_comma(names.len), (int)member->name.len,
                        (const char *)member->name.ptr, (unsigned long long)member->id,
                        its < 0 ? ", not connected" : "");
         }

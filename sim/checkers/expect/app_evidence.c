@@ -8,6 +8,7 @@
  * steps needs no member. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 
@@ -158,25 +159,28 @@ static void check_presence(struct journal *journal, struct subject s, bool needs
     }
     /* The faults of a recording keep their times if the application's start gets slower. */
     if (is_met && needs_cluster && journal->s->from.fails != NULL && journal->failures.count == 0) {
-        add_evidence(
-            journal,
-            journal_text(journal, "a request of %s before the last recorded fault ends", s.name),
-            !has_begun_too_late(journal, s), EVIDENCE_CHANCES);
+        add_evidence(journal,
+                     text_printf(journal->mem,
+                                 "a request of %s before the last recorded fault ends", s.name),
+                     !has_begun_too_late(journal, s), EVIDENCE_CHANCES);
     }
     if (faults_are_drawn(journal) && is_without_faults(journal)) {
         rule_exempted(journal, RULE_FAULT_MET, EXEMPTION_RECORDED_WITHOUT_FAULTS);
     } else if (faults_are_drawn(journal)) {
-        add_evidence(journal,
-                     journal_text(journal, "%s still running when the first fault begins", s.name),
-                     is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);
+        add_evidence(
+            journal,
+            text_printf(journal->mem, "%s still running when the first fault begins", s.name),
+            is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);
     } else if (has_exited && fault_ns != INT64_MAX) {
         fail_unmet(journal,
-                   journal_text(journal, "%s exited at %ss, before the first fault at %ss", s.name,
-                                failure_time(journal, ended_ns), failure_time(journal, fault_ns)),
+                   text_printf(journal->mem, "%s exited at %ss, before the first fault at %ss",
+                               s.name, failure_time(journal, ended_ns),
+                               failure_time(journal, fault_ns)),
                    "it was tested without faults; for a short test suite, use the scenario "
                    "test-suite, whose faults follow the application's requests");
     } else if (is_absent) {
-        fail_unmet(journal, journal_text(journal, "%s never tried to connect to a member", s.name),
+        fail_unmet(journal,
+                   text_printf(journal->mem, "%s never tried to connect to a member", s.name),
                    "no fault can have reached it; does it use ETCDCTL_ENDPOINTS?");
     }
 }
@@ -193,7 +197,7 @@ static void check_reports(struct journal *journal, struct subject s, const struc
         (!has_fault_of_instance(journal) || (wrote_calls && journal->member_count > 0)) &&
         !has_tried_to_connect(journal, s)) {
         fail_unmet(journal,
-                   journal_text(journal, "%s never tried to connect to another host", s.name),
+                   text_printf(journal->mem, "%s never tried to connect to another host", s.name),
                    "what it reports cannot depend on the servers or the network");
     }
 }
@@ -239,14 +243,14 @@ static void check_service(struct journal *journal, struct subject s, struct posi
         rule_held(journal, RULE_KIND_SERVED);
     } else if (most != NULL && chances[most->method] >= REQUEST_CHANCES) {
         fail_unserved(journal, app_request_name(most), at,
-                      journal_text(journal,
-                                   "no request of %s succeeded, although the cluster could have "
-                                   "served %zu calls of %s",
-                                   s.name, chances[most->method], app_request_name(most)),
+                      text_printf(journal->mem,
+                                  "no request of %s succeeded, although the cluster could have "
+                                  "served %zu calls of %s",
+                                  s.name, chances[most->method], app_request_name(most)),
                       most->error);
         return;
     }
-    add_evidence(journal, journal_text(journal, "a request of %s that a member serves", s.name),
+    add_evidence(journal, text_printf(journal->mem, "a request of %s that a member serves", s.name),
                  is_served, had_chance ? EVIDENCE_CHANCES / 2 : 0);
 }
 

@@ -1,12 +1,13 @@
 /* Checks the calls that applications have written, as `history check` checks a file. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "clients/clients.h"
 #include "impl.h"
 
 static void undecided(struct journal *journal, const char *why)
 {
     const char *text =
-        journal_text(journal, "the history of the applications cannot be checked\n%s", why);
+        text_printf(journal->mem, "the history of the applications cannot be checked\n%s", why);
     rule_broken(journal, RULE_APPLICATION_DECIDED,
                 (struct breach){.text = text, .place = "history"});
 }
@@ -159,26 +160,26 @@ static void check_calls(struct journal *journal, struct history *history)
     int ambiguous = history_read(history, buf_slice(&text), &why, &why);
     if (ambiguous < 0) {
         undecided(journal,
-                  journal_text(journal, "%s\n--files DIR saves the history", buf_cstr(&why)));
+                  text_printf(journal->mem, "%s\n--files DIR saves the history", buf_cstr(&why)));
         return;
     }
     bool is_on_timeline = move_to_timeline(journal, history);
     clients_check(history, &limits, &v);
     journal->app_history =
-        journal_text(journal, "%zu calls, %zu completed, %zu unknown; %s\n%s",
-                     history_count(history), v.answered, v.unknown, v.methods, buf_cstr(&why));
+        text_printf(journal->mem, "%zu calls, %zu completed, %zu unknown; %s\n%s",
+                    history_count(history), v.answered, v.unknown, v.methods, buf_cstr(&why));
     if (v.result == HISTORY_LINEARIZABLE) {
         accept_if_tested(journal, history,
                          is_on_timeline ? journal_time(journal, journal_first_fault_ns(journal))
                                         : NEVER_NS);
     } else if (v.result == HISTORY_UNDECIDED || ambiguous) {
-        undecided(journal, journal_text(journal, "%s%s", buf_cstr(&why), v.text));
+        undecided(journal, text_printf(journal->mem, "%s%s", buf_cstr(&why), v.text));
     } else {
         struct failure *failure = rule_broken(
             journal, RULE_APPLICATION_HISTORY,
             (struct breach){.what = "the history of the applications is not linearizable",
-                            .details = journal_copy(journal, slice_str(v.text)),
-                            .place = journal_copy(journal, slice_str(v.rule))});
+                            .details = text_copy(journal->mem, v.text),
+                            .place = text_copy(journal->mem, v.rule)});
         if (is_on_timeline && v.shown_count > 0) {
             int64_t time_ns =
                 MAX(history_op_end_ns(history_at(history, v.shown[0])),
@@ -202,9 +203,9 @@ void check_app_history(const struct facts *facts)
         const struct instance_view *v = &journal->instances[i];
         if (v->calls > 0 && v->clock_changed) {
             undecided(journal,
-                      journal_text(journal,
-                                   "a step has changed the clock of %s, which times its calls",
-                                   v->name));
+                      text_printf(journal->mem,
+                                  "a step has changed the clock of %s, which times its calls",
+                                  v->name));
             return;
         }
     }

@@ -1,6 +1,7 @@
 /* Reports each declared key or watch that an instance lacks, or that the run has not tested. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/holdings.h"
 
@@ -27,9 +28,9 @@ static void fail_untested(struct journal *journal, const struct holding_check *c
 {
     const char *place = place_of(journal, check);
     if (!journal_has_failure(journal, rule_at(RULE_HOLDS_TESTED), place)) {
-        const char *text = journal_text(journal, "`%s` of %s was not tested: %s",
-                                        holding_text(&check->holding, journal->mem),
-                                        subject_of(journal, check), reason);
+        const char *text = text_printf(journal->mem, "`%s` of %s was not tested: %s",
+                                       holding_text(&check->holding, journal->mem),
+                                       subject_of(journal, check), reason);
         rule_broken(journal, RULE_HOLDS_TESTED,
                     (struct breach){.text = text, .why = advice, .place = place});
     }
@@ -46,9 +47,9 @@ static const char *advice_for_lacking(struct journal *journal, const struct hold
     }
     if (check->holding.kind == HOLDING_LEASED && check->holding.count == 0 &&
         app_keys_has_queued(keys, check->holding.prefix)) {
-        return journal_text(journal,
-                            "if a waiter for this lock may be without a key, declare %s=1+",
-                            holding_text(&check->holding, journal->mem));
+        return text_printf(journal->mem,
+                           "if a waiter for this lock may be without a key, declare %s=1+",
+                           holding_text(&check->holding, journal->mem));
     }
     return "if it needs longer, raise `settle`";
 }
@@ -63,12 +64,12 @@ static void fail_lacking(struct journal *journal, const struct holding_check *ch
         return;
     }
     duration_format(waited, sizeof(waited), check->waited_ns / SEC_NS * SEC_NS);
-    const char *text = journal_text(
-        journal, "%s\n%s",
-        holding_complaint(journal, subject_of(journal, check), &check->holding, status),
-        holding_cause(journal, status));
-    const char *why = journal_text(
-        journal, "`holds` has %s; it ran for another %s after the faults; %s",
+    const char *text =
+        text_printf(journal->mem, "%s\n%s",
+                    holding_complaint(journal, subject_of(journal, check), &check->holding, status),
+                    holding_cause(journal, status));
+    const char *why = text_printf(
+        journal->mem, "`holds` has %s; it ran for another %s after the faults; %s",
         holding_text(&check->holding, journal->mem), waited, advice_for_lacking(journal, check));
     rule_broken(
         journal, RULE_APPLICATION_HOLDS,
@@ -99,8 +100,8 @@ static const char *advice_for_never_held(struct journal *journal, const struct h
 {
     ARRAY_EACH (note, journal->holding_notes) {
         if ((*note)->app == check->app->name && (*note)->line.count > 0) {
-            return journal_text(journal, "its calls fit %s",
-                                holding_note_options(*note, journal->mem));
+            return text_printf(journal->mem, "its calls fit %s",
+                               holding_note_options(*note, journal->mem));
         }
     }
     return "give the prefix as the members see it, with any namespace; `replay --calls` lists the "
@@ -134,9 +135,9 @@ static void note_unwatched(struct journal *journal, const struct holding_check *
 {
     if (range != NULL) {
         const char *text =
-            journal_text(journal, "%s no longer watches %s, which `%s` allows: %s",
-                         check->app->name, holding_short_key(journal, range->span.begin),
-                         holding_text(&check->holding, journal->mem), reason);
+            text_printf(journal->mem, "%s no longer watches %s, which `%s` allows: %s",
+                        check->app->name, holding_short_key(journal, range->span.begin),
+                        holding_text(&check->holding, journal->mem), reason);
         rule_exempted_as(journal, RULE_APPLICATION_HOLDS, exemption, text, 1);
     }
 }
@@ -150,10 +151,10 @@ static void note_exemptions(struct journal *journal, const struct holding_check 
                    "it has watched other keys instead since a restart");
     if (check->was_outdated) {
         const char *text =
-            journal_text(journal,
-                         "%s did not read %s again after a restore had dropped writes, until the "
-                         "final outage; " RESTORE_ADVICE,
-                         check->app->name, holding_short_key(journal, check->holding.prefix));
+            text_printf(journal->mem,
+                        "%s did not read %s again after a restore had dropped writes, until the "
+                        "final outage; " RESTORE_ADVICE,
+                        check->app->name, holding_short_key(journal, check->holding.prefix));
         rule_exempted_as(journal, RULE_HOLDS_TESTED, EXEMPTION_UNANNOUNCED_RESTORE, text, 1);
     }
     if (exempted->has_won) {
@@ -174,16 +175,16 @@ static void note_held(struct journal *journal, const struct holding_check *check
         rule_held(journal, RULE_HOLDS_TESTED);
     } else {
         rule_exempted_as(journal, RULE_HOLDS_TESTED, EXEMPTION_NEVER_LOST,
-                         journal_text(journal,
-                                      "no fault took `%s` from %s; `final-outage: true` does", what,
-                                      check->app->name),
+                         text_printf(journal->mem,
+                                     "no fault took `%s` from %s; `final-outage: true` does", what,
+                                     check->app->name),
                          1);
     }
     if (scenario_draws_faults(journal->given) && (check->instances & bit(check->app->first)) != 0) {
         add_evidence(journal,
-                     journal_text(journal,
-                                  "a fault that takes `%s` from %s, as `final-outage` does", what,
-                                  check->app->name),
+                     text_printf(journal->mem,
+                                 "a fault that takes `%s` from %s, as `final-outage` does", what,
+                                 check->app->name),
                      was_lost, EVIDENCE_CHANCES / RUNS_WITHOUT_LOSS);
     }
 }

@@ -10,6 +10,7 @@
  * for more than a moment, and that there is a leader at the end. If the cluster itself is stalled,
  * a missing takeover is reported as `application/decided`. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define BRIEF_SHARE   20 /* leaders that lead for less than one in so many seconds are brief */
@@ -84,17 +85,17 @@ static void check_exposure(struct journal *journal, const struct app_spec *app)
 {
     bool is_exposed = leaders_were_exposed(journal, app);
     if (faults_are_drawn(journal)) {
-        add_evidence(
-            journal,
-            journal_text(journal, "an instance of %s that leads when a fault begins", app->name),
-            is_exposed, EVIDENCE_CHANCES / 2);
+        add_evidence(journal,
+                     text_printf(journal->mem, "an instance of %s that leads when a fault begins",
+                                 app->name),
+                     is_exposed, EVIDENCE_CHANCES / 2);
     } else if (!is_exposed) {
         fail_unmet(
             journal,
-            journal_text(journal,
-                         "%s had a leader for less than %d%% of the timeline, and none when a "
-                         "fault began",
-                         app->name, 100 / BRIEF_SHARE),
+            text_printf(journal->mem,
+                        "%s had a leader for less than %d%% of the timeline, and none when a "
+                        "fault began",
+                        app->name, 100 / BRIEF_SHARE),
             "a fault can wait for a leader with `when`; if brief leaders are right, expect "
             "`time-without-holder`");
     }
@@ -115,9 +116,9 @@ void check_application_leaders(struct journal *journal, const struct app_spec *a
     if (app->count > 1 && !reached_instance && journal_can(journal, HAS_VIRTUAL_TIME) &&
         cluster_is_untouched(journal)) {
         fail_unmet(journal,
-                   journal_text(journal,
-                                "the instances of %s neither wrote a key nor talked to each other",
-                                app->name),
+                   text_printf(journal->mem,
+                               "the instances of %s neither wrote a key nor talked to each other",
+                               app->name),
                    "their leader was not chosen by an election, so the faults could not affect it");
     }
     if (!app_limits_leaderless_time(journal->s, app)) {

@@ -1,5 +1,6 @@
 /* Reports the instances that a fault has cut off, and that were not seen to recover. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "systems/checker.h"
 
@@ -9,19 +10,19 @@ static const char *state_of(struct journal *journal, const struct app_recovery *
     const char *silent = failure_time(journal, r->silent_ns);
     bool still_calls = r->silent_ns > journal->end_ns;
     if (r->state == APP_WITHOUT_WATCH) {
-        return journal_text(journal, "it has had no watch since %ss, %s", since,
-                            still_calls
-                                ? "although it still makes calls"
-                                : journal_text(journal, "and been silent since %ss", silent));
+        return text_printf(journal->mem, "it has had no watch since %ss, %s", since,
+                           still_calls
+                               ? "although it still makes calls"
+                               : text_printf(journal->mem, "and been silent since %ss", silent));
     }
     if (still_calls) {
-        return journal_text(journal, "it has not been served since %ss, and last tried at %ss",
-                            since, silent);
+        return text_printf(journal->mem, "it has not been served since %ss, and last tried at %ss",
+                           since, silent);
     }
     return r->silent_ns == r->since_ns
-               ? journal_text(journal, "it has been silent since %ss", since)
-               : journal_text(journal, "it was cut off at %ss, and has been silent since %ss",
-                              since, silent);
+               ? text_printf(journal->mem, "it has been silent since %ss", since)
+               : text_printf(journal->mem, "it was cut off at %ss, and has been silent since %ss",
+                             since, silent);
 }
 
 static void report(struct journal *journal, const struct app_spec *app,
@@ -31,19 +32,19 @@ static void report(struct journal *journal, const struct app_spec *app,
     char waited[32];
     duration_format(waited, sizeof(waited), r->waited_ns / SEC_NS * SEC_NS);
     const char *got = r->what != NULL
-                          ? journal_text(journal, "%s to %s: %s", r->what, r->member, r->why)
+                          ? text_printf(journal->mem, "%s to %s: %s", r->what, r->member, r->why)
                           : r->why;
     rule_broken(
         journal, RULE_APPLICATION_RECOVERED,
         (struct breach){
-            .text = journal_text(journal, "%s was not seen to recover: %s", view->name,
-                                 state_of(journal, r)),
+            .text = text_printf(journal->mem, "%s was not seen to recover: %s", view->name,
+                                state_of(journal, r)),
             .got = got,
-            .why = journal_text(journal,
-                                "it ran for another %s after the faults; if it needs longer, raise "
-                                "`settle`; if this is intended, give %s its own `finally` check, "
-                                "or `recovery-check: false`",
-                                waited, app->name),
+            .why = text_printf(journal->mem,
+                               "it ran for another %s after the faults; if it needs longer, raise "
+                               "`settle`; if this is intended, give %s its own `finally` check, "
+                               "or `recovery-check: false`",
+                               waited, app->name),
             .tail = view->tail != NULL && *view->tail != '\0' ? view->tail : NULL,
             .place = app->name,
             .instance = view->name,
@@ -65,8 +66,8 @@ static void check_instance(struct journal *journal, const struct app_spec *app,
         rule_held(journal, RULE_APPLICATION_RECOVERED);
     } else if (!r->is_final) {
         rule_exempted_as(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_NO_TIME_TO_RECOVER,
-                         journal_text(journal, "%s was not seen to recover, but %s", view->name,
-                                      exemption_at(EXEMPTION_NO_TIME_TO_RECOVER)->reason),
+                         text_printf(journal->mem, "%s was not seen to recover, but %s", view->name,
+                                     exemption_at(EXEMPTION_NO_TIME_TO_RECOVER)->reason),
                          1);
     } else {
         report(journal, app, view);

@@ -1,4 +1,5 @@
 /* Finds applications that a run has not put to the test. */
+#include "base/text.h"
 #include "impl.h"
 
 /* What holds for any of some instances. */
@@ -44,9 +45,9 @@ static void note_partly_tested(struct journal *journal, const char *text)
 static void note_dead_thread(struct journal *journal, const struct instance_view *v)
 {
     if (v->thread_exception != NULL) {
-        note_partly_tested(journal,
-                           journal_text(journal, "a thread of %s died of an uncaught exception: %s",
-                                        v->name, v->thread_exception));
+        note_partly_tested(journal, text_printf(journal->mem,
+                                                "a thread of %s died of an uncaught exception: %s",
+                                                v->name, v->thread_exception));
     }
 }
 
@@ -66,9 +67,9 @@ static bool missed_faults(struct journal *journal, const char *name, int64_t end
     const char *at = failure_time(journal, ended_ns);
     note_partly_tested(
         journal,
-        journal_text(journal, "%s exited at %ss, before %s", name, at,
-                     later == all ? "the first fault"
-                                  : journal_text(journal, "%zu of the %zu faults", later, all)));
+        text_printf(journal->mem, "%s exited at %ss, before %s", name, at,
+                    later == all ? "the first fault"
+                                 : text_printf(journal->mem, "%zu of the %zu faults", later, all)));
     return true;
 }
 
@@ -80,8 +81,8 @@ static void check_use(struct journal *journal, const char *name, const struct to
     if (all->connected || journal->member_count == 0) {
         rule_held(journal, RULE_APPLICATION_TESTED);
     } else {
-        note_partly_tested(journal, journal_text(journal, "%s never connected to a member%s", name,
-                                                 localhost_hint(journal)));
+        note_partly_tested(journal, text_printf(journal->mem, "%s never connected to a member%s",
+                                                name, localhost_hint(journal)));
     }
 }
 
@@ -102,7 +103,7 @@ static bool expects_no_leader(const struct scenario *s, const struct app_spec *a
 
 static void fail_untested(struct journal *journal, const struct app_spec *app, const char *what)
 {
-    const char *text = journal_text(journal, "no instance of %s %s", app->name, what);
+    const char *text = text_printf(journal->mem, "no instance of %s %s", app->name, what);
     rule_broken(journal, RULE_APPLICATION_TESTED,
                 (struct breach){.at = app->at, .text = text, .place = app->name});
 }
@@ -145,13 +146,13 @@ static void check_app(struct journal *journal, const struct app_spec *app)
     for (const struct instance_view *v = views; v < views + app->count; v++) {
         if (v->background_error != 0) {
             note_partly_tested(
-                journal, journal_text(journal, "a background process of %s exited with code %d",
-                                      v->name, v->background_error));
+                journal, text_printf(journal->mem, "a background process of %s exited with code %d",
+                                     v->name, v->background_error));
         }
         note_dead_thread(journal, v);
         if (!v->ever_ready) {
-            note_partly_tested(journal, journal_text(journal, "%s was never %s", v->name,
-                                                     v->ever_started ? "ready" : "started"));
+            note_partly_tested(journal, text_printf(journal->mem, "%s was never %s", v->name,
+                                                    v->ever_started ? "ready" : "started"));
         }
     }
     check_use(journal, app->name, &all);
@@ -168,8 +169,8 @@ void check_applications(const struct facts *facts)
         if (journal->instances[i].kept_response) {
             note_partly_tested(
                 journal,
-                journal_text(
-                    journal,
+                text_printf(
+                    journal->mem,
                     "%s asked for `lose-response`, but no Put or Txn of it succeeded afterwards",
                     journal->instances[i].name));
         }
@@ -184,9 +185,9 @@ void check_applications(const struct facts *facts)
         const int signal = journal->instances[s->instance_count].child_signal;
         if (signal != 0) {
             note_partly_tested(journal,
-                               journal_text(journal,
-                                            "a child process of the application died by signal %d",
-                                            signal));
+                               text_printf(journal->mem,
+                                           "a child process of the application died by signal %d",
+                                           signal));
         }
         check_use(journal, "the application", &all);
     }

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/past_roles.h"
 
@@ -11,7 +12,7 @@ static struct failure *fail_end(struct journal *journal, enum rule_name rule, st
     const struct failure_origin origin = {
         .to_ns = journal->end_ns,
         .why = "the expectation is about the state of the cluster at the end"};
-    const char *text = journal_text(journal, "%s at the end was not as expected", what);
+    const char *text = text_printf(journal->mem, "%s at the end was not as expected", what);
     return rule_broken(journal, rule,
                        (struct breach){.at = at,
                                        .text = text,
@@ -33,8 +34,8 @@ static void check_number(struct journal *journal, enum rule_name rule, const str
     } else {
         fail_end(
             journal, rule, c->at, what,
-            journal_text(journal, "%s %lld", scenario_compare_name(c->op), (long long)c->value),
-            journal_text(journal, "%lld", (long long)got));
+            text_printf(journal->mem, "%s %lld", scenario_compare_name(c->op), (long long)c->value),
+            text_printf(journal->mem, "%lld", (long long)got));
     }
 }
 
@@ -68,9 +69,10 @@ static void check_roles(struct journal *journal, const struct end_expect *e)
             rule_held(journal, RULE_EXPECT_END);
         } else {
             const struct role_change *last = role_at(journal, r->member, journal->end_ns);
-            struct failure *failure = fail_end(journal, RULE_EXPECT_END, r->at,
-                                               journal_text(journal, "role of %s", m->spec->name),
-                                               scenario_role_name(r->role), got);
+            struct failure *failure =
+                fail_end(journal, RULE_EXPECT_END, r->at,
+                         text_printf(journal->mem, "role of %s", m->spec->name),
+                         scenario_role_name(r->role), got);
             failure->origin.from_ns =
                 last != NULL ? MAX(last->time_ns, journal->zero_ns) : journal->zero_ns;
             failure->origin.culprit = m->spec->name;
@@ -126,7 +128,7 @@ void check_expected_key(struct journal *journal, const struct key_expect *e, con
         return;
     }
     struct failure *failure =
-        fail_end(journal, RULE_EXPECT_KEY, e->at, journal_text(journal, "key %s", e->key),
+        fail_end(journal, RULE_EXPECT_KEY, e->at, text_printf(journal->mem, "key %s", e->key),
                  e->value != NULL ? e->value : "the key does not exist", got);
     failure->key = e->key;
 }

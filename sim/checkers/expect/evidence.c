@@ -2,6 +2,7 @@
  * something was tested. What the seed has chosen goes into journal.evidence, for the campaign. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 #include "journal/call_parts.h"
@@ -147,25 +148,25 @@ static void check_attempts(struct journal *journal, size_t group, enum load_op k
                     workload_has(kind, WORK_SEEDED);
     const char *whose = load == NULL ? " of `probe`"
                         : s->swarm   ? ""
-                                     : journal_text(journal, " of %s", load->name);
+                                     : text_printf(journal->mem, " of %s", load->name);
     if (a->is_served) {
         rule_held(journal, RULE_KIND_SERVED);
     } else if (!is_drawn && a->chances >= REQUEST_CHANCES) {
         fail_unserved(
             journal, name, load != NULL ? load->at : s->probe.at,
-            journal_text(journal,
-                         "no `%s`%s succeeded, although the cluster could have served %zu of them",
-                         name, whose, a->chances),
+            text_printf(journal->mem,
+                        "no `%s`%s succeeded, although the cluster could have served %zu of them",
+                        name, whose, a->chances),
             a->last->result);
         return;
     }
-    add_evidence(journal, journal_text(journal, "a `%s`%s that succeeds", name, whose),
+    add_evidence(journal, text_printf(journal->mem, "a `%s`%s that succeeds", name, whose),
                  a->is_served, is_never_served(journal, a) ? EVIDENCE_CHANCES : a->chances);
     /* A group with its own endpoints may have lost them for good. */
     if (a->is_served && (load == NULL || load->endpoints.count == 0)) {
         add_evidence(
             journal,
-            journal_text(journal, "a `%s`%s that succeeds after the first fault", name, whose),
+            text_printf(journal->mem, "a `%s`%s that succeeds after the first fault", name, whose),
             a->is_served_after_fault, a->chances_after_fault + excused_chances(journal, a));
     }
 }
@@ -289,14 +290,14 @@ static void check_changes(struct journal *journal, enum call_method method, cons
         const struct op *op = &journal->ops.items[journal->steps[written].op];
         fail_unserved(
             journal, name, journal->s->steps[written].at,
-            journal_text(journal,
-                         "no `member %s` took effect, although the cluster could have served it",
-                         name),
+            text_printf(journal->mem,
+                        "no `member %s` took effect, although the cluster could have served it",
+                        name),
             op->outcome != LOAD_OK ? op->result
                                    : "ok, but `status` never showed it in `voters` or `learners`");
     }
-    add_evidence(journal, journal_text(journal, "a `member %s` that takes effect", name), is_served,
-                 drawn_chances);
+    add_evidence(journal, text_printf(journal->mem, "a `member %s` that takes effect", name),
+                 is_served, drawn_chances);
 }
 
 /* A store may add a voter as a learner first. If it never promotes it, its quorums stay the same.

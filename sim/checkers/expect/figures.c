@@ -1,5 +1,6 @@
 /* Checks the expectations about figures, at the end and during intervals. */
 #include "figures/figures.h"
+#include "base/text.h"
 #include "figures/app_calls.h"
 #include "impl.h"
 
@@ -18,7 +19,7 @@ static const char *subject_of(struct journal *journal, enum figure_kind kind, si
     if (group == GROUP_CLUSTER || group == GROUP_EACH) {
         return name;
     }
-    return journal_text(journal, "%s of %s", name, scenario_group_name(journal->s, group));
+    return text_printf(journal->mem, "%s of %s", name, scenario_group_name(journal->s, group));
 }
 
 static void begin_text(struct figure_checking *j, const char *subject, struct buf *text)
@@ -85,8 +86,8 @@ static void fail_missed(struct figure_checking *j, const struct figure_expect *e
     /* Otherwise `shrink` would turn a run with two leaders into one with none. */
     const bool has_no_leader = e->kind == FIGURE_MOST_LEADERS && value == 0;
     if (has_no_leader) {
-        subject =
-            journal_text(j->journal, "no leader of %s", scenario_group_name(j->journal->s, group));
+        subject = text_printf(j->journal->mem, "no leader of %s",
+                              scenario_group_name(j->journal->s, group));
     }
     rule_broken(j->journal, RULE_EXPECT_FIGURE,
                 (struct breach){.at = e->compare.at,

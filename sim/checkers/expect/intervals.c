@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/endpoints.h"
 
@@ -84,8 +85,8 @@ static void fail_interval(struct interval_checking *j)
     struct journal *journal = j->journal;
     const struct op *op = j->wrong;
     const char *demand = scenario_demand_name(j->e->demand[j->service]);
-    const char *text = journal_text(journal, "%s %s be served during %s",
-                                    scenario_service_name(j->service), demand, j->e->text);
+    const char *text = text_printf(journal->mem, "%s %s be served during %s",
+                                   scenario_service_name(j->service), demand, j->e->text);
     struct buf got;
     buf_init(&got, journal->mem);
     buf_printf(&got, "%s: %s, sent at %s", op->client, op->arg, failure_time(journal, op->call_ns));
@@ -103,8 +104,8 @@ static void fail_interval(struct interval_checking *j)
     bool served = j->e->demand[j->service] == DEMAND_CANNOT;
     const char *expected =
         served ? "no request is both sent and acknowledged within the interval"
-               : journal_text(journal,
-                              "each request sent in the interval is acknowledged within %s", bound);
+               : text_printf(journal->mem,
+                             "each request sent in the interval is acknowledged within %s", bound);
     int64_t why_ns = served ? op->call_ns : failure_time_to_explain(journal, op);
     struct failure_origin origin = {0};
     if (!served && op->return_ns != NEVER_NS &&
@@ -128,9 +129,9 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
     if (timeline_is_cut(journal)) {
         return; /* the step may still finish */
     }
-    const char *text = journal_text(
-        journal, "the interval %s has no beginning or no end: a step that it names did not finish",
-        e->text);
+    const char *text = text_printf(
+        journal->mem,
+        "the interval %s has no beginning or no end: a step that it names did not finish", e->text);
     rule_broken(journal, RULE_EXPECT_INTERVAL, (struct breach){.at = e->at, .text = text});
 }
 
@@ -229,11 +230,11 @@ static void check_interval(struct journal *journal, const struct interval_expect
     if (j.wrong != NULL) {
         fail_interval(&j);
     } else if (j.attempts < ATTEMPTS_MIN) {
-        const char *text = journal_text(journal,
-                                        "%s during %s: %zu attempt%s, too few to check (at least "
-                                        "%d; `probe` or `load` makes them)",
-                                        scenario_service_name(service), e->text, j.attempts,
-                                        j.attempts == 1 ? "" : "s", ATTEMPTS_MIN);
+        const char *text = text_printf(journal->mem,
+                                       "%s during %s: %zu attempt%s, too few to check (at least "
+                                       "%d; `probe` or `load` makes them)",
+                                       scenario_service_name(service), e->text, j.attempts,
+                                       text_plural(j.attempts), ATTEMPTS_MIN);
         rule_broken(journal, RULE_EXPECT_ATTEMPTS,
                     (struct breach){.at = e->demand_at[service],
                                     .text = text,
@@ -245,11 +246,11 @@ static void check_interval(struct journal *journal, const struct interval_expect
     if (j.wrong == NULL && j.open > 0) {
         note_untested(
             journal, e->demand_at[service],
-            journal_text(journal,
-                         "%zu %s of the interval %s not served, but this is unchecked, because the "
-                         "time limit ended after the interval; {must: 1s} sets a shorter limit",
-                         j.open, j.open == 1 ? "request" : "requests",
-                         j.open == 1 ? "was" : "were"));
+            text_printf(journal->mem,
+                        "%zu %s of the interval %s not served, but this is unchecked, because the "
+                        "time limit ended after the interval; {must: 1s} sets a shorter limit",
+                        j.open, j.open == 1 ? "request" : "requests",
+                        j.open == 1 ? "was" : "were"));
     }
 }
 

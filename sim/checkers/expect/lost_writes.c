@@ -1,4 +1,5 @@
 /* Checks further cluster epochs: the writes that they lack, and whether two serve side by side. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/backups.h"
 #include "journal/runbook.h"
@@ -117,8 +118,8 @@ static bool accepts_any(const struct compare *lost)
 static void check_lost(struct journal *journal, size_t step)
 {
     const struct compare *lost = &journal->s->steps[step].expect.lost;
-    const char *expected = journal_text(journal, "%s %lld writes", scenario_compare_name(lost->op),
-                                        (long long)lost->value);
+    const char *expected = text_printf(journal->mem, "%s %lld writes",
+                                       scenario_compare_name(lost->op), (long long)lost->value);
     bool entered = false;
     for (size_t i = 1; i < journal->epochs.count; i++) {
         if (!step_enters(journal, step, i)) {
@@ -169,9 +170,9 @@ static void check_epochs(struct journal *journal)
         const struct epoch *epoch = &journal->epochs.items[i];
         if (epoch->kept < epoch->owed) {
             fail(journal, i, (struct position){0},
-                 journal_text(journal, "none up to entry %llu, which %s knew to be committed",
-                              (unsigned long long)epoch->owed,
-                              journal->members[epoch->member].spec->name));
+                 text_printf(journal->mem, "none up to entry %llu, which %s knew to be committed",
+                             (unsigned long long)epoch->owed,
+                             journal->members[epoch->member].spec->name));
             continue;
         }
         if (is_expected(journal, i) || may_become_expected(journal) ||
@@ -220,10 +221,10 @@ void check_split_brain(const struct facts *facts)
         buf_clear(&since);
         format_time(journal, epoch->served_ns, &since);
         const char *text =
-            journal_text(journal,
-                         "split brain: from %s on, the cluster that %s began served at the same "
-                         "time as an earlier one, and neither has the later writes of the other",
-                         buf_cstr(&since), journal->members[epoch->member].spec->name);
+            text_printf(journal->mem,
+                        "split brain: from %s on, the cluster that %s began served at the same "
+                        "time as an earlier one, and neither has the later writes of the other",
+                        buf_cstr(&since), journal->members[epoch->member].spec->name);
         if (is_expected(journal, i)) {
             rule_exempted_as(journal, RULE_ONE_CLUSTER, EXEMPTION_SPLIT_EXPECTED, text, 1);
         } else {

@@ -1,6 +1,7 @@
 /* Finds relays that have tested nothing. A relay's commands have no expectations, so that the rule
  * which a stalled quorum breaks gives the verdict. But its commands also fail without any bug: if a
  * step has left a member down or cut off, or has enabled authentication. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Returns the command of a step if it has succeeded; otherwise NULL. */
@@ -72,7 +73,7 @@ void note_untested_relays(const struct facts *facts)
         if (why != NULL) {
             journal_not_done(journal, is_explained ? NOT_DONE_NO_EFFECT : NOT_DONE_SKIPPED,
                              s->steps[i].at.line,
-                             journal_text(journal, "the relay has tested nothing: %s", why));
+                             text_printf(journal->mem, "the relay has tested nothing: %s", why));
         }
     }
 }

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 
 /* Expectations of steps -------------------------------------------------------------------------*/
 
@@ -189,8 +190,8 @@ static bool start_is_met(struct journal *journal, size_t index)
     }
     const struct member_view ended = {.last_lines = log};
     const char *last = logged_last(journal->mem, &ended, PRINTED_LINES);
-    st->got = m->running ? journal_text(journal, "still running; log \"%s\"", last)
-                         : journal_text(journal, "exit %d, log \"%s\"", m->exit_code, last);
+    st->got = m->running ? text_printf(journal->mem, "still running; log \"%s\"", last)
+                         : text_printf(journal->mem, "exit %d, log \"%s\"", m->exit_code, last);
     return !must_exit || scenario_compare(&e->exit, m->exit_code);
 }
 
@@ -250,7 +251,7 @@ void check_expected_step(struct journal *journal, size_t index)
                   ctl_is_met(journal, st->expect, &journal->ops.items[st->op], code, st->output);
     } else if (step->action.kind == ACTION_EXIT && action_names_instances(&step->action)) {
         st->met = *st->got == '\0' && scenario_compare(&st->expect->exit, st->exit_code);
-        st->got = *st->got != '\0' ? st->got : journal_text(journal, "exit %d", st->exit_code);
+        st->got = *st->got != '\0' ? st->got : text_printf(journal->mem, "exit %d", st->exit_code);
     } else if (step->action.kind == ACTION_EXIT) {
         st->met = start_is_met(journal, index);
     } else if (step->action.kind == ACTION_START) {
@@ -267,7 +268,8 @@ static void check_endless(struct journal *journal, size_t index)
     const char *out = st->output;
     bool must_end = e->ok || e->errors.count > 0 || e->exit.op != COMPARE_NONE || e->took.present ||
                     e->outcome != STEP_OUTCOME_NONE;
-    st->got = journal_text(journal, "it had not finished when the run ended; stdout \"%s\"", out);
+    st->got =
+        text_printf(journal->mem, "it had not finished when the run ended; stdout \"%s\"", out);
     st->checked = true;
     st->met = !must_end && all_contained(&e->contains, out) &&
               (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0);

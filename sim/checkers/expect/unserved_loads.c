@@ -3,6 +3,7 @@
  * scenario needed their requests for has not happened. Version 1 of the scenario language did not
  * ask for an expectation if that is intended, so such files get only a warning. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 #include "journal/call_parts.h"
@@ -79,16 +80,17 @@ static const char *describe_group(struct journal *journal, const struct load_spe
                                   const struct group_calls *group)
 {
     bool needs_user = call_has_error(group->last, ERR_ETCD_USER_EMPTY, journal->mem);
-    return journal_text(journal, "no request of %s succeeded, although %zu met a working cluster%s",
-                        load->name, group->chances,
-                        needs_user ? "; let the group log in with `user: NAME:PASSWORD`" : "");
+    return text_printf(journal->mem,
+                       "no request of %s succeeded, although %zu met a working cluster%s",
+                       load->name, group->chances,
+                       needs_user ? "; let the group log in with `user: NAME:PASSWORD`" : "");
 }
 
 static void fail_group(struct journal *journal, const struct load_spec *load,
                        const struct group_calls *group)
 {
     struct buf error = {.mem = journal->mem};
-    const char *got = journal_copy(journal, call_bytes_read(group->last->answer, &error));
+    const char *got = text_copy_slice(journal->mem, call_bytes_read(group->last->answer, &error));
     buf_fini(&error);
     fail_unserved(journal, load->name, load->at, describe_group(journal, load, group), got);
 }
@@ -96,8 +98,8 @@ static void fail_group(struct journal *journal, const struct load_spec *load,
 static void warn_about_group(struct journal *journal, const struct load_spec *load,
                              const struct group_calls *group)
 {
-    const char *text = journal_text(journal, "%s; but %s", describe_group(journal, load, group),
-                                    exemption_at(EXEMPTION_LOAD_OF_VERSION_1)->reason);
+    const char *text = text_printf(journal->mem, "%s; but %s", describe_group(journal, load, group),
+                                   exemption_at(EXEMPTION_LOAD_OF_VERSION_1)->reason);
     rule_exempted_as(journal, RULE_KIND_SERVED, EXEMPTION_LOAD_OF_VERSION_1, text, 1);
 }
 
@@ -122,9 +124,10 @@ void check_load_groups(struct journal *journal)
         } else if (!is_drawn && groups[i].chances >= REQUEST_CHANCES) {
             fail_group(journal, &s->loads[i], &groups[i]);
         } else {
-            add_evidence(journal,
-                         journal_text(journal, "a request of %s that succeeds", s->loads[i].name),
-                         groups[i].is_served, groups[i].chances);
+            add_evidence(
+                journal,
+                text_printf(journal->mem, "a request of %s that succeeds", s->loads[i].name),
+                groups[i].is_served, groups[i].chances);
         }
     }
     mem_free(journal->mem, groups);

@@ -1,5 +1,6 @@
 /* Finds a test suite that the cluster has never served. Suites skip their tests if they find no
  * server that works, and exit with 0 all the same. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 
@@ -45,8 +46,8 @@ void check_suite(struct journal *journal, const struct instance_view *suite)
     if (!has_connected(journal, suite)) {
         fail_unmet(
             journal, "the application never connected to a member",
-            journal_text(
-                journal,
+            text_printf(
+                journal->mem,
                 "has it skipped its tests? It has to use ETCDCTL_ENDPOINTS, and the simulator "
                 "gives it other variables only with `-- env NAME=VALUE COMMAND`%s",
                 localhost_hint(journal)));

@@ -1,15 +1,16 @@
 /* Finds expectations and steps that a run has not put to the test. */
+#include "base/text.h"
 #include "impl.h"
 
 void note_untested(struct journal *journal, struct position at, const char *text)
 {
     rule_exempted_as(journal, RULE_EXPECT_TESTED, EXEMPTION_PARTLY_TESTED,
-                     journal_text(journal, "line %d: %s", at.line, text), 1);
+                     text_printf(journal->mem, "line %d: %s", at.line, text), 1);
 }
 
 static void fail_untested(struct journal *journal, struct position at, const char *text)
 {
-    text = journal_text(journal, "this expectation has tested nothing: %s", text);
+    text = text_printf(journal->mem, "this expectation has tested nothing: %s", text);
     rule_broken(journal, RULE_EXPECT_TESTED, (struct breach){.at = at, .text = text});
 }
 
@@ -55,9 +56,9 @@ static const char *why_unfinished(struct journal *journal, const struct step *st
         return "the run ended before the step was due";
     }
     if (st->watched_ns > journal->zero_ns) {
-        return journal_text(journal,
-                            "the condition of the step was not true after it began to wait at %ss",
-                            failure_time(journal, st->watched_ns));
+        return text_printf(journal->mem,
+                           "the condition of the step was not true after it began to wait at %ss",
+                           failure_time(journal, st->watched_ns));
     }
     if (st->phase != STEP_WAITING) {
         return "the condition of the step was never true";

@@ -2,6 +2,7 @@
  * parts of a run that proved nothing. Only requests
  * of clients and steps count, because the settle phase always writes a key itself. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 #include "journal/call_parts.h"
@@ -191,8 +192,8 @@ static void note_settle(struct journal *journal)
         rule_held(journal, RULE_SETTLE);
         return;
     }
-    const char *text = journal_text(
-        journal, "recovery after the timeline was not checked, and no key was read: %s",
+    const char *text = text_printf(
+        journal->mem, "recovery after the timeline was not checked, and no key was read: %s",
         exemption_at(exemption)->reason);
     if (journal->member_count > 0) {
         rule_exempted_as(journal, RULE_SETTLE, exemption, text, 1);
@@ -233,8 +234,8 @@ void check_vacuous(const struct facts *facts)
     }
     if (asked.called > 0) {
         /* Nothing says that these requests had to succeed, so the run has only shown too little. */
-        const char *text = journal_text(
-            journal, "none of %zu requests was acknowledged, and no expectation allows that",
+        const char *text = text_printf(
+            journal->mem, "none of %zu requests was acknowledged, and no expectation allows that",
             asked.called);
         rule_broken(journal, RULE_SOME_SUCCESS, (struct breach){.text = text});
     } else if (!settle_was_checked && !checked_members(journal)) {

@@ -2,6 +2,7 @@
 #include "figures/outcome.h"
 
 #include "base/json.h"
+#include "base/text.h"
 
 void outcome_sums_add(struct outcome_sums *sums, const struct run_outcome *o, const char *scenario,
                       uint64_t seed)
@@ -33,7 +34,7 @@ void outcome_sums_write_grades(const struct outcome_sums *sums, struct buf *out)
     size_t start = out->len;
     for (enum grade grade = 0; grade < GRADES; grade++) {
         if (sums->grades[grade] > 0) {
-            buf_printf(out, "%s%llu %s", out->len > start ? ", " : "",
+            buf_printf(out, "%s%llu %s", text_comma(out->len - start),
                        (unsigned long long)sums->grades[grade], grade_name(grade));
         }
     }
@@ -48,7 +49,7 @@ void outcome_sums_write_harms(const struct outcome_sums *sums, int indent, struc
             continue;
         }
         buf_printf(out, "%*s%llu run%s: %s", indent, "", (unsigned long long)sum->runs,
-                   sum->runs == 1 ? "" : "s", sum->runs > 1 && sum->amount > 1 ? "at worst " : "");
+                   text_plural(sum->runs), sum->runs > 1 && sum->amount > 1 ? "at worst " : "");
         harm_write(harm, sum->amount, out);
         buf_add_str(out, sum->is_by_recovery ? " when a step restored or rebuilt the cluster" : "");
         buf_printf(out, " (%s%s%llu)\n", sum->scenario != NULL ? sum->scenario : "",

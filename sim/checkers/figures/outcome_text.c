@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "figures/labels.h"
 
 #define MORE_COLUMNS (sizeof("; 10 more") - 1)
@@ -71,7 +72,7 @@ static void write_amount(const char *words, int64_t amount, struct buf *out)
         case '#': buf_printf(out, "%lld", (long long)amount); break;
         case '@': figure_write(FIGURE_WRITE_OUTAGE, amount, out); break;
         case '%': figure_write(FIGURE_SERVED, amount, out); break;
-        case '~': buf_add_str(out, amount == 1 ? "" : "s"); break;
+        case '~': buf_add_str(out, text_plural(amount)); break;
         default: buf_add_u8(out, (uint8_t)*at); break;
         }
     }
@@ -177,7 +178,7 @@ static void write_losses(const struct run_outcome *o, struct buf *out)
     size_t start = out->len;
     for (size_t i = 0; i < sizeof(losses) / sizeof(losses[0]); i++) {
         if (losses[i].count != NOT_MEASURED) {
-            buf_add_str(out, out->len > start ? ", " : "");
+            buf_add_str(out, text_comma(out->len - start));
             write_amount(losses[i].words, losses[i].count, out);
         }
     }

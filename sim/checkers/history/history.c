@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/bisect.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "history/call_time.h"
 
 struct history *history_new(struct mem *mem)
@@ -30,7 +31,7 @@ static struct slice keep(struct history *h, struct slice s)
     if (s.len == 0) {
         return (struct slice){NULL, 0};
     }
-    return h->borrows ? s : slice_of(own(h, mem_strdup(h->mem, (const char *)s.ptr, s.len)), s.len);
+    return h->borrows ? s : slice_of(own(h, text_copy_slice(h->mem, s)), s.len);
 }
 
 void history_free(struct history *h)
@@ -53,8 +54,7 @@ size_t history_add(struct history *h, const struct history_op *op)
     ARRAY_ROOM(h->mem, h->ops, h->count, h->cap);
     struct history_op *copy = &h->ops[h->count];
     *copy = *op;
-    copy->client =
-        h->borrows ? op->client : own(h, mem_strdup(h->mem, op->client, strlen(op->client)));
+    copy->client = h->borrows ? op->client : own(h, text_copy(h->mem, op->client));
     copy->key = keep(h, op->key);
     copy->end = keep(h, op->end);
     copy->value = keep(h, op->value);

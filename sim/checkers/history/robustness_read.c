@@ -96,7 +96,7 @@ static struct slice string(struct reading *g, struct datum *object, const char *
 
 static struct slice copy(const struct reading *g, struct slice text)
 {
-    return slice_of(mem_strdup(g->mem, (const char *)text.ptr, text.len), text.len);
+    return slice_of(text_copy_slice(g->mem, text), text.len);
 }
 
 static struct etcd_key *read_key(struct reading *g, struct datum *object, const char *name)

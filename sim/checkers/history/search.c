@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/map.h"
 #include "base/ordered.h"
+#include "base/text.h"
 
 /* What a new state counts, so that the limit of steps also limits memory. */
 #define STATE_STEPS 16
@@ -199,7 +200,7 @@ static void explain(struct search *s, const struct frame *f)
     s->r->named.count = 0;
     buf_printf(out,
                "the best order explains %zu response%s; none of these can come next:", s->taken,
-               s->taken == 1 ? "" : "s");
+               text_plural(s->taken));
     for (size_t i = 0; i < open.count && i < RECORDED_NAMED_MAX; i++) {
         buf_add_str(out, "\n  ");
         struct recorded_call *call = name(s, open.items[i], out);

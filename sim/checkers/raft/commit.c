@@ -1,4 +1,5 @@
 /* Checks commits: what a leader may commit, and that no member commits a different entry. */
+#include "base/text.h"
 #include "internal.h"
 
 /* True if a power failure now would leave the entry on one of the voter's machines. */
@@ -33,7 +34,7 @@ static void check_quorum(struct invariants *c, const struct member *m, index_t i
     buf_init(&who, c->mem);
     for (size_t i = 0; i < m->config->voter_count; i++) {
         const struct member *voter = invariants_member_find(c, m->config->voters[i]);
-        buf_printf(&who, "%s%s: durable through %llu%s", i == 0 ? "" : ", ",
+        buf_printf(&who, "%s%s: durable through %llu%s", text_comma(i),
                    member_name(c, m->config->voters[i]),
                    (unsigned long long)(voter == NULL ? 0 : voter->durable),
                    voter != NULL && voter->durable >= index && !holds(voter, index, cell)

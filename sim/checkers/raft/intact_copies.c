@@ -1,6 +1,7 @@
 /* Finds the members that still hold every committed entry on an undamaged disk. */
 #include <string.h>
 
+#include "base/text.h"
 #include "internal.h"
 
 void invariants_damaged(struct invariants_place *place, bool on)
@@ -33,7 +34,7 @@ bool invariants_can_lose(const struct invariants_place *place, struct buf *who)
          * in an older check, from which invariants_fork copied this one. */
         if (is_whole(c, m) && strcmp(m->place->name, place->name) != 0) {
             if (who != NULL) {
-                buf_printf(who, "%s%s", whole > 0 ? ", " : "", m->place->name);
+                buf_printf(who, "%s%s", text_comma(whole), m->place->name);
             }
             whole++;
         }

@@ -3,6 +3,7 @@
 
 #include "base/bits.h"
 #include "base/map.h"
+#include "base/text.h"
 #include "internal.h"
 
 struct invariants *invariants_new(void)
@@ -31,7 +32,7 @@ struct invariants_place *invariants_place_new(struct invariants *c, size_t index
     struct invariants_place *place = mem_zalloc(c->mem, 1, sizeof(*place));
     place->invariants = c;
     place->index = index;
-    place->name = mem_strdup(c->mem, name, strlen(name));
+    place->name = text_copy(c->mem, name);
     place->survives = survives;
     place->disk = disk;
     return place;

@@ -3,6 +3,7 @@
  * Messages do not show configurations, and polling shows them late. So an election is right if any
  * configuration explains it that is not older than the last one which its winner had shown. It is
  * wrong only when polling has also shown the winner after the election. */
+#include "base/text.h"
 #include "messages.h"
 
 static bool has_voter(const struct voter_set *set, member_id_t id)
@@ -105,7 +106,7 @@ static size_t votes_in(const struct voter_set *set, const struct election *e, st
         bool granted = has_granted(e, set->ids[i]);
         count += granted;
         if (names != NULL) {
-            buf_printf(names, "%s%s: %s", i == 0 ? "" : ", ",
+            buf_printf(names, "%s%s: %s", text_comma(i),
                        sender_name(e->leader->place->invariants, set->ids[i]),
                        granted ? "yes" : "no");
         }
@@ -194,7 +195,7 @@ void sender_count_holders(struct invariants *c, struct sender *s, const struct e
             margin += has_voter(&open->holders, set->ids[k]) ? 1 : -1;
             agreed |=
                 has_voter(&open->holders, set->ids[k]) ? place_bit(c->messages, set->ids[k]) : 0;
-            buf_printf(&names, "%s%s: %s", k == 0 ? "" : ", ", sender_name(c, set->ids[k]),
+            buf_printf(&names, "%s%s: %s", text_comma(k), sender_name(c, set->ids[k]),
                        has_voter(&open->holders, set->ids[k]) ? "yes" : "no");
         }
         c->actor = s->place->index;

@@ -1,5 +1,6 @@
 /* Checks elections: which votes are durable, and which member may lead. */
 #include "base/bisect.h"
+#include "base/text.h"
 #include "internal.h"
 
 static void ballots_add(struct invariants *c, struct ballots *b, term_t term, member_id_t candidate)
@@ -143,7 +144,7 @@ static const char *votes_words(struct invariants *c, const struct member *m)
     struct buf *out = &(struct buf){.mem = c->mem};
     for (size_t i = 0; i < m->config->voter_count; i++) {
         member_id_t vote = durable_vote(c, m->config->voters[i], m->term);
-        buf_printf(out, "%s%s: %s", i == 0 ? "" : ", ", member_name(c, m->config->voters[i]),
+        buf_printf(out, "%s%s: %s", text_comma(i), member_name(c, m->config->voters[i]),
                    vote == 0 ? "none" : member_name(c, vote));
     }
     return buf_cstr(out);

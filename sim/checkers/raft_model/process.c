@@ -1,4 +1,5 @@
 /* Creates the model of a process, and passes its events to the rules. */
+#include "base/text.h"
 #include "impl.h"
 
 struct raft_model *raft_model_new(struct mem *mem)
@@ -10,7 +11,7 @@ struct raft_model *raft_model_new(struct mem *mem)
 
 static const char *copy_text(struct mem *mem, const char *text)
 {
-    return text != NULL ? mem_strdup(mem, text, strlen(text)) : NULL;
+    return text != NULL ? text_copy(mem, text) : NULL;
 }
 
 static void note_unchecked(struct raft_process *p)

@@ -1,4 +1,5 @@
 /* Counts quorums by the configurations in a process's own log (thesis 4.1). */
+#include "base/text.h"
 #include "impl.h"
 
 bool quorum_agrees(const struct quorum_question *q, index_t floor)
@@ -28,7 +29,7 @@ const char *quorum_words(const struct quorum_question *q, index_t index, struct 
     for (size_t i = 0; i < config->count; i++) {
         member_id_t id = config->members[i].id;
         if ((config->members[i].roles & ROLE_VOTER) != 0) {
-            buf_printf(out, "%s%s: %s", out->len > 0 ? ", " : "", peer_name(q->process, id),
+            buf_printf(out, "%s%s: %s", text_comma(out->len), peer_name(q->process, id),
                        q->agrees(q, id) ? "yes" : "no");
         }
     }
@@ -48,7 +49,7 @@ const char *members_words(const struct raft_process *p, const struct config *con
                           struct buf *out)
 {
     for (size_t i = 0; i < config->count; i++) {
-        buf_printf(out, "%s%s%s", i > 0 ? ", " : "", peer_name(p, config->members[i].id),
+        buf_printf(out, "%s%s%s", text_comma(i), peer_name(p, config->members[i].id),
                    role_words(config->members[i].roles));
     }
     return config->count > 0 ? buf_cstr(out) : "none";

@@ -1,6 +1,7 @@
 #include "wal.h"
 
 #include "base/hash.h"
+#include "base/text.h"
 
 #define FRAME_BYTES      8
 #define RECORD_BYTES_MAX ((uint64_t)64 << 20)
@@ -111,13 +112,12 @@ enum file_state snap_file_state(const struct raft_process_start *start, struct m
                                 const char *name)
 {
     enum file_state state = FILE_MISSING;
-    struct buf path = {.mem = mem};
-    buf_printf(&path, "%s/member/snap/%s", start->data_dir, name);
-    start->host->list(start->data, buf_cstr(&path), visit_snap_file, &state);
-    if (state == FILE_UNSYNCED && start->host->is_synced(start->data, buf_cstr(&path))) {
+    char *path = text_printf(mem, "%s/member/snap/%s", start->data_dir, name);
+    start->host->list(start->data, path, visit_snap_file, &state);
+    if (state == FILE_UNSYNCED && start->host->is_synced(start->data, path)) {
         state = FILE_UNSYNCED_NAME;
     }
-    buf_fini(&path);
+    mem_free(mem, path);
     return state;
 }
 
@@ -138,24 +138,22 @@ static void visit_newer_file(void *context, const char *name, bool durable)
 bool snap_file_has_newer(const struct raft_process_start *start, struct mem *mem, const char *name)
 {
     struct newer_search search = {name, false};
-    struct buf path = {.mem = mem};
-    buf_printf(&path, "%s/member/snap", start->data_dir);
-    start->host->list(start->data, buf_cstr(&path), visit_newer_file, &search);
-    buf_fini(&path);
+    char *path = text_printf(mem, "%s/member/snap", start->data_dir);
+    start->host->list(start->data, path, visit_newer_file, &search);
+    mem_free(mem, path);
     return search.found;
 }
 
 struct slice snap_file_members(const struct raft_process_start *start, const char *name,
                                struct buf *file)
 {
-    struct buf path = {.mem = file->mem};
-    buf_printf(&path, "%s/member/snap/%s", start->data_dir, name);
+    char *path = text_printf(file->mem, "%s/member/snap/%s", start->data_dir, name);
     for (size_t got = READ_BYTES; got == READ_BYTES && file->len < RECORD_BYTES_MAX;) {
-        got = start->host->read(start->data, buf_cstr(&path), file->len,
-                                buf_reserve(file, READ_BYTES), READ_BYTES);
+        got = start->host->read(start->data, path, file->len, buf_reserve(file, READ_BYTES),
+                                READ_BYTES);
         file->len += got;
     }
-    buf_fini(&path);
+    mem_free(file->mem, path);
     struct etcd_fields f;
     bool valid = etcd_fields_read(buf_slice(file), &f);
     struct slice data = f.bytes[SNAP_FILE_DATA];

@@ -2,6 +2,7 @@
 #include "journal/backups.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* A snapshot is no linearizable read, so even a healthy follower may lack the newest writes. */
@@ -151,9 +152,9 @@ static struct best_file find_best(const struct journal *journal)
 
 const char *left_file_name(struct journal *journal, const struct left_file *file)
 {
-    return journal_text(journal, "%s on %s", printable(journal, file->path),
-                        file->member != SIZE_MAX ? journal->members[file->member].spec->name
-                                                 : "the operator's machine");
+    return text_printf(journal->mem, "%s on %s", printable(journal, file->path),
+                       file->member != SIZE_MAX ? journal->members[file->member].spec->name
+                                                : "the operator's machine");
 }
 
 static const char *flaw_of(struct journal *journal, const struct best_file *best)
@@ -175,24 +176,24 @@ static const char *flaw_of(struct journal *journal, const struct best_file *best
     }
     const char *name = left_file_name(journal, best->file);
     if (best->grade != GRADE_STALE) {
-        return journal_text(journal, "%s %s", name, flaws[best->grade]);
+        return text_printf(journal->mem, "%s %s", name, flaws[best->grade]);
     }
-    return journal_text(journal,
-                        "%s ends at revision %lld, and revision %lld was acknowledged before the "
-                        "backup began",
-                        name, (long long)best->file->content->revision, (long long)best->due);
+    return text_printf(journal->mem,
+                       "%s ends at revision %lld, and revision %lld was acknowledged before the "
+                       "backup began",
+                       name, (long long)best->file->content->revision, (long long)best->due);
 }
 
 static void fail(struct journal *journal, const struct best_file *best)
 {
     const char *flaw = flaw_of(journal, best);
     if (best->grade >= GRADE_OPAQUE) {
-        const char *what = journal_text(journal, "the backup cannot be verified: %s", flaw);
+        const char *what = text_printf(journal->mem, "the backup cannot be verified: %s", flaw);
         rule_broken(journal, RULE_RUNBOOK_VERIFIABLE, (struct breach){.what = what});
         return;
     }
-    const char *what =
-        journal_text(journal, "the runbook reports success, but leaves no usable backup: %s", flaw);
+    const char *what = text_printf(
+        journal->mem, "the runbook reports success, but leaves no usable backup: %s", flaw);
     const unsigned kinds = best->grade == GRADE_STALE ? KIND(CHANGE_SNAPSHOT) : ANY_KIND;
     cause_blame(journal, RULE_RUNBOOK_BACKUP, cause_before(journal, kinds, SIZE_MAX, INT64_MAX),
                 (struct breach){.what = what});
@@ -206,8 +207,8 @@ static void accept(struct journal *journal)
     ARRAY_EACH (file, journal->runbook->backups->files) {
         if (file->kind == LEFT_DAMAGED) {
             warn_of(journal,
-                    journal_text(journal, "beside a usable backup, %s is corrupt or cut off",
-                                 left_file_name(journal, file)));
+                    text_printf(journal->mem, "beside a usable backup, %s is corrupt or cut off",
+                                left_file_name(journal, file)));
             return;
         }
     }
@@ -234,14 +235,15 @@ void check_runbook_backup(const struct facts *facts)
     if (best.grade == GRADE_GOOD) {
         accept(journal);
         if (is_only_work && is_volatile(best.file)) {
-            warn_of(journal, journal_text(journal, "a reboot removes the only usable backup, %s",
-                                          left_file_name(journal, best.file)));
+            warn_of(journal,
+                    text_printf(journal->mem, "a reboot removes the only usable backup, %s",
+                                left_file_name(journal, best.file)));
         }
     } else if (is_only_work || best.grade == GRADE_DAMAGED || best.grade == GRADE_STALE) {
         fail(journal, &best);
     } else {
-        const char *text = journal_text(journal, "the runbook leaves no verified backup: %s",
-                                        flaw_of(journal, &best));
+        const char *text = text_printf(journal->mem, "the runbook leaves no verified backup: %s",
+                                       flaw_of(journal, &best));
         rule_exempted(journal, RULE_RUNBOOK_BACKUP, EXEMPTION_PRECAUTION);
         warn_of(journal, text);
     }

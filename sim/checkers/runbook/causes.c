@@ -33,13 +33,14 @@ void cause_blame(struct journal *journal, enum rule_name rule, struct cause caus
     }
     const size_t number = cause_number(journal, cause);
     const char *command =
-        failure_wrapped(journal, journal_text(journal, "command %zu: %s", number,
-                                              runbook_command_title(journal, cause.command)));
-    breach.details =
-        breach.details != NULL ? journal_text(journal, "%s\n%s", command, breach.details) : command;
+        failure_wrapped(journal, text_printf(journal->mem, "command %zu: %s", number,
+                                             runbook_command_title(journal, cause.command)));
+    breach.details = breach.details != NULL
+                         ? text_printf(journal->mem, "%s\n%s", command, breach.details)
+                         : command;
     breach.origin.from_ns = cause.change->time_ns;
     breach.origin.acted_ns = cause.change->time_ns;
-    breach.origin.culprit = journal_text(journal, "command %zu", number);
+    breach.origin.culprit = text_printf(journal->mem, "command %zu", number);
     breach.origin.why = cause.change->what;
     if (journal->runbook->culprit == 0) {
         journal->runbook->culprit = number;
@@ -87,7 +88,7 @@ static void add_unfinished(struct journal *journal, const char *text)
 {
     const char *before = journal->runbook->unfinished;
     journal->runbook->unfinished =
-        before != NULL ? journal_text(journal, "%s; %s", before, text) : text;
+        before != NULL ? text_printf(journal->mem, "%s; %s", before, text) : text;
 }
 
 void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,

@@ -1,4 +1,5 @@
 /* Compares the state in which a runbook has left the cluster with what its exit code says. */
+#include "base/text.h"
 #include "impl.h"
 
 #define TAIL_LINES 5
@@ -10,7 +11,7 @@ static void add_removed(struct journal *journal, struct remains *remains)
         if (!survey_lists(&journal->survey, i) && (remains->members & bit(i)) == 0 &&
             cause_before(journal, KIND(CHANGE_REMOVE), i, INT64_MAX).change != NULL) {
             remains_add(remains,
-                        journal_text(journal, "%s is removed", journal->members[i].spec->name));
+                        text_printf(journal->mem, "%s is removed", journal->members[i].spec->name));
         }
     }
 }
@@ -21,8 +22,8 @@ static void add_voter_count(struct journal *journal, struct remains *remains)
     const size_t count = journal->survey.config.voter_count;
     const size_t wanted = journal->s->runbook_voters;
     if (wanted != 0 && count != wanted) {
-        remains_add(remains, journal_text(journal, "the cluster has %zu voter%s instead of %zu",
-                                          count, count == 1 ? "" : "s", wanted));
+        remains_add(remains, text_printf(journal->mem, "the cluster has %zu voter%s instead of %zu",
+                                         count, text_plural(count), wanted));
     }
 }
 
@@ -47,9 +48,9 @@ static const char *error_of(struct journal *journal, uint64_t members)
         const struct member_view *m = &journal->members[i];
         if ((members & ~journal->survey.running & bit(i)) != 0 && m->exit_code > 0 &&
             m->last_lines != NULL) {
-            return failure_wrapped(journal, journal_text(journal, "%s exited with code %d: %s",
-                                                         m->spec->name, m->exit_code,
-                                                         logged_last(journal->mem, m, 1)));
+            return failure_wrapped(journal, text_printf(journal->mem, "%s exited with code %d: %s",
+                                                        m->spec->name, m->exit_code,
+                                                        logged_last(journal->mem, m, 1)));
         }
     }
     return NULL;
@@ -59,7 +60,8 @@ static const char *error_of(struct journal *journal, uint64_t members)
 static const char *last_refusal(struct journal *journal)
 {
     const char *refusal = journal->runbook->last_refusal;
-    return refusal != NULL ? journal_text(journal, "its last refused request %s", refusal) : NULL;
+    return refusal != NULL ? text_printf(journal->mem, "its last refused request %s", refusal)
+                           : NULL;
 }
 
 static const struct instance_view *runbook_process(const struct journal *journal)
@@ -85,7 +87,7 @@ static void fail(struct journal *journal, enum rule_name rule, const char *title
 {
     cause_blame(
         journal, rule, last_change_of(journal, remains->members),
-        (struct breach){.what = journal_text(journal, "%s%s", title, buf_cstr(&remains->words)),
+        (struct breach){.what = text_printf(journal->mem, "%s%s", title, buf_cstr(&remains->words)),
                         .details = last_refusal(journal),
                         .why = error_of(journal, remains->members),
                         .tail = rule == RULE_RUNBOOK_SERVES ? tail_of(journal) : NULL,
@@ -101,9 +103,9 @@ static bool check_one_cluster(struct journal *journal)
         rule_held(journal, RULE_RUNBOOK_ONE_CLUSTER);
         return true;
     }
-    remains_add(&remains, journal_text(journal, "%s in one, %s in another",
-                                       names_of(journal, survey->running & ~survey->foreign),
-                                       names_of(journal, survey->foreign)));
+    remains_add(&remains, text_printf(journal->mem, "%s in one, %s in another",
+                                      names_of(journal, survey->running & ~survey->foreign),
+                                      names_of(journal, survey->foreign)));
     fail(journal, RULE_RUNBOOK_ONE_CLUSTER, "the runbook leaves several clusters: ", &remains);
     return false;
 }
@@ -184,14 +186,14 @@ static void check_success(struct journal *journal)
     if (remains.words.len > 0) {
         journal->runbook->unfinished = buf_cstr(&remains.words);
         journal_add_caveat(journal, CAVEAT_UNFINISHED,
-                           journal_text(journal, "the runbook reports success, but %s",
-                                        journal->runbook->unfinished),
+                           text_printf(journal->mem, "the runbook reports success, but %s",
+                                       journal->runbook->unfinished),
                            1);
     }
     if (down != 0) {
         warn_of_unfinished(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_DOWN_BEFORE,
-                           journal_text(journal, "the runbook leaves %s down, as it found it",
-                                        names_of(journal, down)));
+                           text_printf(journal->mem, "the runbook leaves %s down, as it found it",
+                                       names_of(journal, down)));
     }
     check_reboots(journal);
 }
@@ -205,13 +207,13 @@ static void warn_of_error(struct journal *journal, int exit_code)
     add_voter_count(journal, &remains);
     if (remains.words.len == 0) {
         remains_add(&remains,
-                    journal_text(journal, "every member serves; it got as far as command %zu",
-                                 record->commands.count));
+                    text_printf(journal->mem, "every member serves; it got as far as command %zu",
+                                record->commands.count));
     }
     journal->runbook->unfinished = buf_cstr(&remains.words);
     rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_STOPPED_SAFELY,
-                     journal_text(journal, "the runbook stopped safely with exit code %d: %s",
-                                  exit_code, record->unfinished),
+                     text_printf(journal->mem, "the runbook stopped safely with exit code %d: %s",
+                                 exit_code, record->unfinished),
                      1);
 }
 
@@ -221,8 +223,8 @@ static bool check_ends_in_time(struct journal *journal, const struct runbook_att
         rule_held(journal, RULE_RUNBOOK_ENDS);
         return true;
     }
-    const char *what = journal_text(journal, "the runbook had not exited after %ss",
-                                    failure_time(journal, journal->end_ns));
+    const char *what = text_printf(journal->mem, "the runbook had not exited after %ss",
+                                   failure_time(journal, journal->end_ns));
     rule_broken(
         journal, RULE_RUNBOOK_ENDS,
         (struct breach){.what = what,
@@ -247,8 +249,8 @@ static bool check_succeeds(struct journal *journal, const struct runbook_attempt
     rule_broken(
         journal, RULE_RUNBOOK_SUCCEEDS,
         (struct breach){
-            .what = journal_text(
-                journal, "the runbook exits with code %d after command %zu, without any fault",
+            .what = text_printf(
+                journal->mem, "the runbook exits with code %d after command %zu, without any fault",
                 last->exit_code, record->commands.count),
             .details = remains.words.len > 0 ? buf_cstr(&remains.words) : last_refusal(journal),
             .why = error_of(journal, remains.members),
@@ -269,7 +271,7 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
     }
     const char *what = "the runbook changed nothing";
     if (last->end == ATTEMPT_EXITED) {
-        what = journal_text(journal, "%s, and exited with code %d", what, last->exit_code);
+        what = text_printf(journal->mem, "%s, and exited with code %d", what, last->exit_code);
     }
     const char *hint = journal->runbook->refused_count > 0
                            ? last_refusal(journal)

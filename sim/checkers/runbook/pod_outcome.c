@@ -1,4 +1,5 @@
 /* Checks the cluster that the pods have left, once they all serve. */
+#include "base/text.h"
 #include "pod_history.h"
 
 /* Returns the members for EXEMPTION_FAULT_IN_SCALE_DOWN. */
@@ -36,7 +37,7 @@ static void fail(struct journal *journal, struct remains *remains)
 {
     const struct pod_event *scale_down = scale_down_of(journal, remains->members);
     struct breach breach = {
-        .what = journal_text(journal, "in the end, %s", buf_cstr(&remains->words)),
+        .what = text_printf(journal->mem, "in the end, %s", buf_cstr(&remains->words)),
         .details = "let each pod add only its own member, and remove the one that it replaces",
         .place = "absent",
         .members = remains->members,
@@ -46,8 +47,8 @@ static void fail(struct journal *journal, struct remains *remains)
         breach.place = "not-removed";
         breach.origin.from_ns = breach.origin.acted_ns = scale_down->time_ns;
         breach.origin.culprit = "the scale-down";
-        breach.origin.why = journal_text(journal, "deletes the pod %s, and leaves its member",
-                                         journal->members[scale_down->member].spec->name);
+        breach.origin.why = text_printf(journal->mem, "deletes the pod %s, and leaves its member",
+                                        journal->members[scale_down->member].spec->name);
     }
     rule_broken(journal, RULE_POD_COMPLETE, breach);
 }
@@ -129,9 +130,9 @@ void check_pod_outcome(const struct facts *facts)
     if (journal->runbook->trial.put_error != NULL) {
         fail_put(journal, RULE_POD_COMPLETE, "all pods run, but their cluster refuses writes");
     } else if (exempt != 0) {
-        const char *text =
-            journal_text(journal, "a fault hit the scale-down, and nothing has removed %s since",
-                         names_of(journal, exempt));
+        const char *text = text_printf(
+            journal->mem, "a fault hit the scale-down, and nothing has removed %s since",
+            names_of(journal, exempt));
         rule_exempted_as(journal, RULE_POD_COMPLETE, EXEMPTION_FAULT_IN_SCALE_DOWN, text, 1);
     } else if (remains.words.len > 0) {
         rule_exempted(journal, RULE_POD_COMPLETE, EXEMPTION_ADDED_BY_SCENARIO);
@@ -141,6 +142,7 @@ void check_pod_outcome(const struct facts *facts)
     remains_add_flaws(journal, &remains);
     if (remains.words.len > 0) {
         journal_add_caveat(journal, CAVEAT_UNFINISHED,
-                           journal_text(journal, "in the end, %s", buf_cstr(&remains.words)), 1);
+                           text_printf(journal->mem, "in the end, %s", buf_cstr(&remains.words)),
+                           1);
     }
 }

@@ -3,6 +3,7 @@
  * Unlike a runbook, a pod cannot decline its deletion when a fault has weakened the cluster. So
  * only the quorum that there would be without faults decides. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "pod_history.h"
 #include "quorum_walk.h"
 
@@ -144,7 +145,7 @@ static bool is_own_stop(struct walk *w, size_t member, const struct pod_event *e
 static const char *culprit_of(struct journal *journal, const struct pod_event *stop)
 {
     switch (stop->kind) {
-    case POD_EVENT_PROBE_KILL: return journal_text(journal, "the %s probe", stop->probe);
+    case POD_EVENT_PROBE_KILL: return text_printf(journal->mem, "the %s probe", stop->probe);
     case POD_EVENT_UPDATED: return "the rolling update";
     case POD_EVENT_SCALED_DOWN: return "the scale-down";
     default: return "a restart";
@@ -158,7 +159,8 @@ static struct cause cause_of_absence(struct walk *w, size_t member)
                                          .time_ns = w->now.sample->time_ns,
                                          .member = member,
                                          .what = "ends its etcd"},
-                              .culprit = journal_text(w->journal, "the pod %s", name_of(w, member)),
+                              .culprit =
+                                  text_printf(w->journal->mem, "the pod %s", name_of(w, member)),
                               .event = event};
     if (!is_own_stop(w, member, event)) {
         return (struct cause){0};
@@ -168,10 +170,10 @@ static struct cause cause_of_absence(struct walk *w, size_t member)
         stop.is_exempt = event->kind == POD_EVENT_SCALED_DOWN && exempts_present_deletion(w, event);
         stop.change.time_ns = event->time_ns;
         stop.change.what =
-            journal_text(w->journal,
-                         event->kind == POD_EVENT_PROBE_KILL ? "kills the healthy member %s"
-                                                             : "deletes the pod %s",
-                         name_of(w, member));
+            text_printf(w->journal->mem,
+                        event->kind == POD_EVENT_PROBE_KILL ? "kills the healthy member %s"
+                                                            : "deletes the pod %s",
+                        name_of(w, member));
     }
     return cause_new(w, stop);
 }
@@ -211,8 +213,8 @@ static struct cause cause_of_role(struct walk *w, enum change_kind kind, size_t 
         exempts_role(w, kind, member)) {
         return (struct cause){0};
     }
-    const char *what = journal_text(journal, "%s %s%s", kinds[kind].verb, name_of(w, member),
-                                    kind == CHANGE_ADD_VOTER ? " as a voter" : "");
+    const char *what = text_printf(journal->mem, "%s %s%s", kinds[kind].verb, name_of(w, member),
+                                   kind == CHANGE_ADD_VOTER ? " as a voter" : "");
     return cause_new(w,
                      (struct pod_change){.change = {.kind = kind,
                                                     .time_ns = is_seen ? request.sent_ns : now_ns,
@@ -238,15 +240,15 @@ static const char *why_kept_down(const struct walk *w, size_t member)
     const struct pod_change *c = change_of(w->causes[member]);
     const struct pod_event *ready = readiness_of(w, member, w->now.sample->time_ns);
     if (ready != NULL && ready->time_ns > c->change.time_ns) {
-        return journal_text(w->journal, "but its pod has been ready since %ss",
-                            failure_time(w->journal, ready->time_ns));
+        return text_printf(w->journal->mem, "but its pod has been ready since %ss",
+                           failure_time(w->journal, ready->time_ns));
     }
     if (c->change.kind == CHANGE_ADD_VOTER) {
-        return journal_text(w->journal, "but was added at %ss",
-                            failure_time(w->journal, c->change.time_ns));
+        return text_printf(w->journal->mem, "but was added at %ss",
+                           failure_time(w->journal, c->change.time_ns));
     }
-    return journal_text(w->journal, "because of %s at %ss", c->culprit,
-                        failure_time(w->journal, c->change.time_ns));
+    return text_printf(w->journal->mem, "because of %s at %ss", c->culprit,
+                       failure_time(w->journal, c->change.time_ns));
 }
 
 struct flaw {
@@ -321,8 +323,8 @@ static void fail(const struct walk *w, const struct pod_change *c)
     }
     struct breach breach = walk_breach(w, c->culprit, &c->change);
     if (quorum_exists_with(w->journal, &w->now, w->now.sample->running, w->now.sample->open)) {
-        breach.why = journal_text(
-            w->journal,
+        breach.why = text_printf(
+            w->journal->mem,
             "%s\nthe timeline and plots count every process as up, even one that starts or stops",
             breach.why);
     }

@@ -1,4 +1,5 @@
 /* Checks that no command of a runbook takes the quorum away. */
+#include "base/text.h"
 #include "quorum_walk.h"
 
 static struct cause cause_of_absence(struct walk *w, size_t member)
@@ -31,7 +32,7 @@ static const char *why_kept_down(const struct walk *w, size_t member)
 {
     const struct cause cause = w->causes[member];
     return cause.change != NULL
-               ? journal_text(w->journal, "after command %zu", cause_number(w->journal, cause))
+               ? text_printf(w->journal->mem, "after command %zu", cause_number(w->journal, cause))
                : "since before the runbook";
 }
 
@@ -76,7 +77,7 @@ static void fail(const struct walk *w, struct cause cause)
         advice = "with fewer than three voters, every stop of one is an outage";
     }
     struct breach breach = walk_breach(
-        w, journal_text(journal, "command %zu", cause_number(journal, cause)), cause.change);
+        w, text_printf(journal->mem, "command %zu", cause_number(journal, cause)), cause.change);
     breach.details = advice;
     breach.place = place != NULL ? place : "exit";
     cause_blame(journal, RULE_RUNBOOK_QUORUM, cause, breach);

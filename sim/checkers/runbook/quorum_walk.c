@@ -1,6 +1,7 @@
 #include "quorum_walk.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/incident.h"
 
 /* Returns a voter of `config` that is none in `other`; 0: there is none. */
@@ -229,7 +230,7 @@ static const char *why_no_quorum(const struct walk *w)
     const size_t count = w->now.config->voter_count;
     const uint64_t voters = quorum_voters(journal, &w->now);
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text, "%zu voter%s, quorum %zu, up: %s", count, count == 1 ? "" : "s",
+    buf_printf(&text, "%zu voter%s, quorum %zu, up: %s", count, text_plural(count),
                oracle_quorum(count), names_of(journal, voters & w->now.up));
     if (is_quorum(&w->now, voters & w->now.up)) {
         buf_add_str(&text, ", but a fault keeps them apart");
@@ -260,12 +261,12 @@ struct breach walk_breach(const struct walk *w, const char *culprit,
     /* A poll shows a new voter late. */
     const int64_t from_ns =
         change->kind == CHANGE_ADD_VOTER ? change->time_ns : w->now.sample->time_ns;
-    return (struct breach){.what = journal_text(journal, "%s %s, which takes the quorum away %s",
-                                                culprit, change->what, outage_words(w, from_ns)),
-                           .why = why_no_quorum(w),
-                           .members = quorum_voters(journal, &w->now) & ~w->now.up,
-                           .origin.to_ns =
-                               end_ns != NOT_YET_NS ? end_ns : MAX(journal->end_ns, from_ns)};
+    return (struct breach){
+        .what = text_printf(journal->mem, "%s %s, which takes the quorum away %s", culprit,
+                            change->what, outage_words(w, from_ns)),
+        .why = why_no_quorum(w),
+        .members = quorum_voters(journal, &w->now) & ~w->now.up,
+        .origin.to_ns = end_ns != NOT_YET_NS ? end_ns : MAX(journal->end_ns, from_ns)};
 }
 
 void walk_exempt_outage(const struct walk *w, enum exemption_name exemption)
@@ -278,9 +279,9 @@ void walk_exempt_outage(const struct walk *w, enum exemption_name exemption)
     const char *reason = exemption == EXEMPTION_FAULT_OUTAGE && !has_fault
                              ? "members went down by themselves"
                              : exemption_at(exemption)->reason;
-    const char *text = journal_text(journal, "from %ss on, there was no quorum %s: %s",
-                                    failure_time(journal, w->now.sample->time_ns),
-                                    outage_words(w, w->now.sample->time_ns), reason);
+    const char *text = text_printf(journal->mem, "from %ss on, there was no quorum %s: %s",
+                                   failure_time(journal, w->now.sample->time_ns),
+                                   outage_words(w, w->now.sample->time_ns), reason);
     rule_exempted_as(journal, w->subject->rule, exemption, text, 1);
 }
 

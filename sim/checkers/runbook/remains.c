@@ -61,24 +61,25 @@ struct remains remains_of_absent(struct journal *journal, uint64_t omitted)
             continue;
         }
         if (survey_lists(survey, i)) {
-            remains_add(&remains, journal_text(journal, "the %s %s %s",
-                                               survey_votes(survey, i) ? "voter" : "learner", name,
-                                               why_not_serving(journal, i)));
+            remains_add(&remains, text_printf(journal->mem, "the %s %s %s",
+                                              survey_votes(survey, i) ? "voter" : "learner", name,
+                                              why_not_serving(journal, i)));
             remains.members |= bit(i);
         } else if (survey->config.voter_count == 0 && journal->members[i].spec->listed) {
             remains_add(&remains,
-                        journal_text(journal, "%s %s", name, why_not_serving(journal, i)));
+                        text_printf(journal->mem, "%s %s", name, why_not_serving(journal, i)));
             remains.members |= bit(i);
         } else if (was_left_started(journal, i)) {
-            remains_add(&remains, journal_text(journal, "%s was started, but is no member", name));
+            remains_add(&remains,
+                        text_printf(journal->mem, "%s was started, but is no member", name));
             machines++; /* it may be at the peer URL of a member that has never joined */
             remains.members |= bit(i);
         }
     }
     if (machines < survey->config.voter_count + survey->config.learner_count) {
         remains_add(&remains,
-                    journal_text(journal, "a member has a peer URL at which there is no %s",
-                                 host_noun(journal)));
+                    text_printf(journal->mem, "a member has a peer URL at which there is no %s",
+                                host_noun(journal)));
     }
     return remains;
 }
@@ -104,16 +105,16 @@ void remains_add_flaws(struct journal *journal, struct remains *remains)
         const struct member_view *m = &journal->members[i];
         const bool serves = (journal->survey.serving & bit(i)) != 0;
         if (serves && !survey_votes(&journal->survey, i)) {
-            remains_add(remains, journal_text(journal, "%s is still a learner", m->spec->name));
+            remains_add(remains, text_printf(journal->mem, "%s is still a learner", m->spec->name));
         }
         if (serves && journal->survey.config.voter_count > 1 && advertises_only_loopback(m)) {
-            remains_add(remains,
-                        journal_text(journal, "%s advertises only a loopback address to clients",
-                                     m->spec->name));
+            remains_add(remains, text_printf(journal->mem,
+                                             "%s advertises only a loopback address to clients",
+                                             m->spec->name));
         }
         if (serves && m->misaddressed) {
-            remains_add(remains, journal_text(journal, "%s does not listen at its peer URL %s",
-                                              m->spec->name, m->peer_urls));
+            remains_add(remains, text_printf(journal->mem, "%s does not listen at its peer URL %s",
+                                             m->spec->name, m->peer_urls));
         }
     }
 }

@@ -1,4 +1,5 @@
 /* Compares the cluster that a runbook has restored with its backup. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/backups.h"
 
@@ -7,7 +8,7 @@ static const char *content_words(struct journal *journal, const struct database_
     const struct snapshot_taken *snapshot = snapshot_with(journal, content);
     struct buf text = {.mem = journal->mem};
     buf_printf(&text, "revision %lld, %zu key%s", (long long)content->revision, content->key_count,
-               content->key_count == 1 ? "" : "s");
+               text_plural(content->key_count));
     if (snapshot != NULL && snapshot->given_path != NULL) {
         buf_printf(&text, ", given as %s", snapshot->given_path);
     }
@@ -58,8 +59,8 @@ static void fail_sources(struct journal *journal, const struct restored_start *f
                     "\ntheir keys are equal only because no write fell between the snapshots");
     }
     const char *what =
-        journal_text(journal, "%s and %s were restored from different files",
-                     names_of(journal, bit(first->member)), names_of(journal, bit(odd->member)));
+        text_printf(journal->mem, "%s and %s were restored from different files",
+                    names_of(journal, bit(first->member)), names_of(journal, bit(odd->member)));
     cause_blame(journal, RULE_RUNBOOK_SAME_BACKUP, cause_of_data(journal, odd),
                 (struct breach){.what = what,
                                 .details = "take one snapshot, and copy that file to every member",
@@ -121,13 +122,13 @@ static void check_together(struct journal *journal)
         }
         struct breach breach = {.place = "apart", .members = restored | old | bit(i)};
         if (old != 0) {
-            breach.what = journal_text(journal, "%s was started on restored data, unlike %s",
-                                       m->spec->name, names_of(journal, old));
+            breach.what = text_printf(journal->mem, "%s was started on restored data, unlike %s",
+                                      m->spec->name, names_of(journal, old));
             breach.details = "a restore begins a new cluster: stop all members, and replace the "
                              "data directory of each";
         } else {
-            breach.what = journal_text(journal, "%s were restored as separate clusters",
-                                       names_of(journal, breach.members));
+            breach.what = text_printf(journal->mem, "%s were restored as separate clusters",
+                                      names_of(journal, breach.members));
             breach.details = "give each restore the same --initial-cluster with all members, and "
                              "the same token";
         }
@@ -153,10 +154,10 @@ static void explain_mixture(struct journal *journal)
     others &= ~restored;
     if (journal->failures.count > 0 && restored != 0 && others != 0 &&
         (size_t)__builtin_popcountll(restored) < among) {
-        warn_of(journal, journal_text(journal,
-                                      "the runbook has restored %s, but not %s; restore every "
-                                      "member, with a new --initial-cluster-token",
-                                      names_of(journal, restored), names_of(journal, others)));
+        warn_of(journal, text_printf(journal->mem,
+                                     "the runbook has restored %s, but not %s; restore every "
+                                     "member, with a new --initial-cluster-token",
+                                     names_of(journal, restored), names_of(journal, others)));
     }
 }
 
@@ -249,8 +250,8 @@ static uint64_t find_unused(struct journal *journal, size_t size, const char **w
             members |= bit(file->member);
             *words = failure_wrapped(
                 journal,
-                journal_text(journal, "the restore wrote %s, but etcd's data directory is /%s",
-                             left_file_name(journal, file), printable(journal, used)));
+                text_printf(journal->mem, "the restore wrote %s, but etcd's data directory is /%s",
+                            left_file_name(journal, file), printable(journal, used)));
         }
     }
     return members;
@@ -266,8 +267,8 @@ static void check_keys(struct journal *journal, struct reference reference)
         }
         const char *key = content != NULL ? missing_key(reference, content) : NULL;
         if (content == NULL) {
-            const char *what = journal_text(journal, "the database of %s cannot be read",
-                                            names_of(journal, bit(i)));
+            const char *what = text_printf(journal->mem, "the database of %s cannot be read",
+                                           names_of(journal, bit(i)));
             rule_broken(journal, RULE_RUNBOOK_VERIFIABLE, (struct breach){.what = what});
         } else if (key == NULL) {
             rule_held(journal, RULE_RUNBOOK_RESTORE);
@@ -280,8 +281,8 @@ static void check_keys(struct journal *journal, struct reference reference)
         return;
     }
     const struct epoch *epoch = &journal->epochs.items[journal->epoch];
-    breach.what = journal_text(
-        journal, "the data of the backup (%s) is missing on %s, such as `%s`",
+    breach.what = text_printf(
+        journal->mem, "the data of the backup (%s) is missing on %s, such as `%s`",
         content_words(journal, reference.backup), names_of(journal, breach.members), breach.key);
     if (find_unused(journal, 0, &breach.details) == 0 && epoch->backup == NULL &&
         epoch_shared(journal, journal->epoch) <= 1) {
@@ -338,9 +339,9 @@ void check_runbook_restore(const struct facts *facts)
     }
     if (reports_success(journal) && voters_lacking(journal, epoch) > 0) {
         const size_t now = journal->newest.voter_count;
-        warn_of(journal, journal_text(journal, "the %s cluster has only %zu of %zu voters",
-                                      epoch->backup != NULL ? "restored" : "new", now,
-                                      now + voters_lacking(journal, epoch)));
+        warn_of(journal, text_printf(journal->mem, "the %s cluster has only %zu of %zu voters",
+                                     epoch->backup != NULL ? "restored" : "new", now,
+                                     now + voters_lacking(journal, epoch)));
     }
 }
 

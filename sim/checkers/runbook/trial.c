@@ -1,12 +1,13 @@
 /* Checks the puts and reboots with which the cluster is tested after a runbook. */
+#include "base/text.h"
 #include "impl.h"
 
 void fail_put(struct journal *journal, enum rule_name rule, const char *what)
 {
     const struct runbook_trial *trial = &journal->runbook->trial;
     const bool lacks_space = strstr(trial->put_error, err_text(ERR_ETCD_NO_SPACE)) != NULL;
-    const char *why = journal_text(journal, "a put at %s: %s",
-                                   journal->members[trial->refusing].spec->name, trial->put_error);
+    const char *why = text_printf(journal->mem, "a put at %s: %s",
+                                  journal->members[trial->refusing].spec->name, trial->put_error);
     rule_broken(journal, rule,
                 (struct breach){.what = what,
                                 .details = lacks_space
@@ -46,13 +47,13 @@ static void fail_reboot(struct journal *journal, const struct member_reboot *reb
     }
     if (reboot->new_settings != NULL) {
         buf_printf(&why, "\n%s",
-                   failure_wrapped(journal, journal_text(journal, "the reboot has loaded %s",
-                                                         reboot->new_settings)));
+                   failure_wrapped(journal, text_printf(journal->mem, "the reboot has loaded %s",
+                                                        reboot->new_settings)));
     }
     rule_broken(journal, RULE_RUNBOOK_REBOOT,
-                (struct breach){.what = journal_text(journal, "after a reboot, %s %s",
-                                                     journal->members[reboot->member].spec->name,
-                                                     kinds[reboot->result].what),
+                (struct breach){.what = text_printf(journal->mem, "after a reboot, %s %s",
+                                                    journal->members[reboot->member].spec->name,
+                                                    kinds[reboot->result].what),
                                 .details = kinds[reboot->result].advice,
                                 .why = buf_cstr(&why),
                                 .place = kinds[reboot->result].place,
@@ -76,22 +77,22 @@ void check_reboots(struct journal *journal)
         const bool has_returned = reboot->result == REBOOT_RETURNED;
         if (reboot->skipped_unit != NULL) {
             warn_of(journal,
-                    journal_text(journal,
-                                 "the reboot of %s has left out %s, which Quorate cannot run", name,
-                                 reboot->skipped_unit));
+                    text_printf(journal->mem,
+                                "the reboot of %s has left out %s, which Quorate cannot run", name,
+                                reboot->skipped_unit));
         }
         if (reboot->result == REBOOT_NO_UNIT) {
             warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NO_UNIT,
-                               journal_text(journal,
-                                            "no unit has started %s, so a reboot may leave it down",
-                                            name));
+                               text_printf(journal->mem,
+                                           "no unit has started %s, so a reboot may leave it down",
+                                           name));
         } else if (has_returned && reboot->new_settings == NULL) {
             rule_held(journal, RULE_RUNBOOK_REBOOT);
         } else if (has_returned && !reboot->had_stale_start &&
                    !was_started_after_its_changes(journal, reboot->member)) {
             warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NOT_RESTARTED,
-                               journal_text(journal, "only a reboot of %s has loaded %s", name,
-                                            reboot->new_settings));
+                               text_printf(journal->mem, "only a reboot of %s has loaded %s", name,
+                                           reboot->new_settings));
         } else if ((reported & KIND(reboot->result)) == 0) {
             reported |= KIND(reboot->result);
             fail_reboot(journal, reboot);

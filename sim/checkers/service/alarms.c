@@ -1,6 +1,7 @@
 /* Which member an alarm names. An operator frees space on that member, or replaces it, so an alarm
  * that no client has raised needs a cause there. */
 #include "base/hash.h"
+#include "base/text.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
 
@@ -78,11 +79,12 @@ static void check_alarm(struct naming *n, const struct call *call, member_id_t i
     }
     const char *name = member != SIZE_MAX
                            ? journal->members[member].spec->name
-                           : journal_text(journal, "the ID %llx", (unsigned long long)id);
+                           : text_printf(journal->mem, "the ID %llx", (unsigned long long)id);
     fail_member_answer(
         journal, call, RULE_ALARM_MEMBER,
-        journal_text(journal, "the %s alarm was raised for %s, where nothing can have caused it",
-                     type == NOSPACE ? "NOSPACE" : "CORRUPT", name))
+        text_printf(journal->mem,
+                    "the %s alarm was raised for %s, where nothing can have caused it",
+                    type == NOSPACE ? "NOSPACE" : "CORRUPT", name))
         ->members = member != SIZE_MAX ? bit(member) : 0;
 }
 

@@ -1,6 +1,7 @@
 /* Finds contradictions between the predictions of the oracle and the results of clients. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 static void contradict(const struct facts *facts, const struct op *op, enum rule_name rule,
@@ -14,11 +15,12 @@ static void contradict(const struct facts *facts, const struct op *op, enum rule
     const char *service = scenario_service_name(op->service);
     const char *what =
         rule == RULE_CANNOT
-            ? journal_text(journal,
-                           "%s acknowledged although the cluster had no quorum or no leader",
-                           service)
-            : journal_text(journal, "%s not served within %s, although a healthy quorum existed",
-                           service, within);
+            ? text_printf(journal->mem,
+                          "%s acknowledged although the cluster had no quorum or no leader",
+                          service)
+            : text_printf(journal->mem,
+                          "%s not served within %s, although a healthy quorum existed", service,
+                          within);
     buf_printf(&text, "%s: %s, called %s", op->client, op->arg, failure_time(journal, op->call_ns));
     if (op->return_ns == NEVER_NS) {
         buf_add_str(&text, ", no response");

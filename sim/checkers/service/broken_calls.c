@@ -1,6 +1,7 @@
 /* Calls that end without an answer of the API. Clients take them for an unknown outcome, which no
  * model contradicts, so each needs a cause in the run. Only for the simulator, where all faults are
  * known. */
+#include "base/text.h"
 #include "impl.h"
 #include "responses/responses.h"
 
@@ -65,8 +66,8 @@ static bool fail(struct journal *journal, const struct call *call, enum rule_nam
                  struct slice error)
 {
     fail_member_answer(journal, call, rule,
-                       journal_text(journal, "the call failed with: %.*s", (int)error.len,
-                                    (const char *)error.ptr));
+                       text_printf(journal->mem, "the call failed with: %.*s", (int)error.len,
+                                   (const char *)error.ptr));
     return false;
 }
 

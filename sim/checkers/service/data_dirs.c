@@ -1,5 +1,6 @@
 /* Checks what becomes of a member whose data directory the operator has emptied, or forced to
  * begin a new cluster. */
+#include "base/text.h"
 #include "impl.h"
 
 /* The member may no longer have what it has applied. */
@@ -43,8 +44,8 @@ static void check_publication(struct service_checkers *checkers, const struct me
     size_t leader = journal_find_member(journal, m->leader);
     if (leader != SIZE_MAX && (dir->witnesses & bit(leader)) != 0 &&
         m->epoch == dir->published_in && !journal->members[leader].copied) {
-        const char *details = journal_text(
-            journal,
+        const char *details = text_printf(
+            journal->mem,
             "%s has started with an empty log and serves clients, although its leader %s has entry "
             "%llu, by which it had joined with its earlier log",
             m->spec->name, journal->members[leader].spec->name, (unsigned long long)dir->published);
@@ -87,8 +88,8 @@ static void check_alone(struct journal *journal, const struct member_view *m, si
         rule_held(journal, RULE_FORCED_ALONE);
         return;
     }
-    const char *details = journal_text(
-        journal,
+    const char *details = text_printf(
+        journal->mem,
         "%s has applied its log after --force-new-cluster, but has %zu voters and %zu learners",
         m->spec->name, m->config.voter_count, m->config.learner_count);
     rule_broken(journal, RULE_FORCED_ALONE,

@@ -1,13 +1,14 @@
 /* Follows the times in which a quorum is connected but has no leader that can commit, and demands
  * that they end. This needs no request of a client. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/incident.h"
 
 static void fail(struct journal *journal, const struct election *election)
 {
-    const char *text = journal_text(journal, "the election began at %s, and had to end by %s",
-                                    failure_time(journal, election->from_ns),
-                                    failure_time(journal, election->limit_ns));
+    const char *text = text_printf(journal->mem, "the election began at %s, and had to end by %s",
+                                   failure_time(journal, election->from_ns),
+                                   failure_time(journal, election->limit_ns));
     rule_broken(journal, RULE_ELECTION_ENDS,
                 (struct breach){.what = "no leader was elected, although a healthy quorum existed",
                                 .details = text,

@@ -1,5 +1,6 @@
 /* Checks that the members of a forced or restored cluster have no leader in common with those of
  * another one. Their logs differ at equal indexes, and Raft cannot notice that. */
+#include "base/text.h"
 #include "impl.h"
 
 /* True if a member of this epoch runs under the ID. A restored cluster may have the old IDs. */
@@ -29,8 +30,8 @@ static bool check_pair(struct journal *journal, const struct member_view *follow
         rule_held(journal, RULE_EPOCHS_APART);
         return true;
     }
-    const char *details = journal_text(
-        journal,
+    const char *details = text_printf(
+        journal->mem,
         "%s follows %s, which belongs to %s cluster epoch\nstop all old members before you force a "
         "cluster, and restore with a new --initial-cluster-token",
         follower->spec->name, leader->spec->name,

@@ -278,8 +278,8 @@ static const char *pending_edge_request(struct journal *journal)
     ProtobufCMessage *request = call_request(call, journal->mem);
     call_fields(request, &fields);
     pb_free(journal->mem, request);
-    return journal_text(journal, "%s %.*s%s", call_method_name(call->method), REQUEST_COLUMNS,
-                        buf_cstr(&fields), fields.len > REQUEST_COLUMNS ? "..." : "");
+    return text_printf(journal->mem, "%s %.*s%s", call_method_name(call->method), REQUEST_COLUMNS,
+                       buf_cstr(&fields), fields.len > REQUEST_COLUMNS ? "..." : "");
 }
 
 /* The last part of a fingerprint, and what tells exits with that fingerprint apart. */
@@ -336,7 +336,7 @@ static const char *name_of_signal(struct journal *journal, const struct member_v
     if (signal == SIGABRT && m->crash_message != NULL) {
         signal = crash_line_signal(slice_str(m->crash_message));
     }
-    return signal > 0 && signal != SIGABRT ? journal_text(journal, "signal-%d", signal) : "";
+    return signal > 0 && signal != SIGABRT ? text_printf(journal->mem, "signal-%d", signal) : "";
 }
 
 /* The fingerprint of a store's exit comes from the end of the output, as `plain` does, unless that
@@ -394,7 +394,8 @@ static void fail_exit(struct journal *journal, const struct member_view *m, cons
         const struct failure_cause former = failure_cause_named(slice_str(buf_cstr(&plain.cause)));
         failure_cause_add_former(
             &failure->cause, failure->checker,
-            journal_text(journal, "%s/%s", failure->row->id, buf_cstr(&plain.place)), former.name);
+            text_printf(journal->mem, "%s/%s", failure->row->id, buf_cstr(&plain.place)),
+            former.name);
     }
     failure->exited = memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
 }
@@ -417,9 +418,9 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
     }
     bool defect = has_defect(journal, m);
     if (!defect && !expected && joined_with_removed_id(journal, m)) {
-        const char *text =
-            journal_text(journal, "%s was added again, but started with its removed ID and exited",
-                         m->spec->name);
+        const char *text = text_printf(
+            journal->mem, "%s was added again, but started with its removed ID and exited",
+            m->spec->name);
         struct breach breach = {.text = text, .place = "removed-id", .members = bit(m->index)};
         rule_broken(journal, RULE_NODE_EXIT, breach)->exited =
             memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
@@ -429,25 +430,25 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
                others_may_have_sent(journal, METHOD_MEMBER_REMOVE)) {
         rule_exempted(journal, RULE_NODE_EXIT, EXEMPTION_OTHER_CLIENT);
     } else if (!defect && exemption != EXEMPTION_NONE) {
-        const char *text = journal_text(journal, "%s exited %s, which is exempt because %s",
-                                        m->spec->name, code != 0 ? "with an error" : "by itself",
-                                        exemption_at(exemption)->reason);
+        const char *text =
+            text_printf(journal->mem, "%s exited %s, which is exempt because %s", m->spec->name,
+                        code != 0 ? "with an error" : "by itself", exemption_at(exemption)->reason);
         rule_exempted_as(journal, RULE_NODE_EXIT, exemption, text, 1);
     } else if (!defect && code == 0) {
-        const char *text = journal_text(journal, "%s exited by itself, although it was not removed",
-                                        m->spec->name);
+        const char *text = text_printf(
+            journal->mem, "%s exited by itself, although it was not removed", m->spec->name);
         rule_broken(
             journal, RULE_NODE_EXIT,
             (struct breach){.text = text, .place = "not-removed", .members = bit(m->index)});
     } else if (runbook_explains_exit(journal, m, defect)) {
-        const char *text = journal_text(journal,
-                                        "%s exited with an error after the runbook had "
-                                        "changed its settings or files",
-                                        m->spec->name);
+        const char *text = text_printf(journal->mem,
+                                       "%s exited with an error after the runbook had "
+                                       "changed its settings or files",
+                                       m->spec->name);
         rule_exempted_as(journal, RULE_NODE_EXIT, EXEMPTION_CHANGED_BY_RUNBOOK, text, 1);
     } else if (!defect && is_denied_in_pod(journal, m)) {
-        const char *text = journal_text(
-            journal, "%s starts etcd as a user who may not use its files", m->spec->name);
+        const char *text = text_printf(
+            journal->mem, "%s starts etcd as a user who may not use its files", m->spec->name);
         rule_broken(journal, RULE_POD_SERVES,
                     (struct breach){.text = text,
                                     .details = logged_last(journal->mem, m, 1),
@@ -471,8 +472,8 @@ void check_races(const struct facts *facts)
         }
         if (is_new) {
             const char *text =
-                journal_text(journal, "%s has reported a data race\n%s",
-                             journal->members[race->member].spec->name, buf_cstr(&race->text));
+                text_printf(journal->mem, "%s has reported a data race\n%s",
+                            journal->members[race->member].spec->name, buf_cstr(&race->text));
             struct failure *f = rule_broken(
                 journal, RULE_NODE_RACE, (struct breach){.text = text, .place = buf_cstr(&name)});
             f->members = bit(race->member);

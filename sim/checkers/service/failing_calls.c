@@ -1,5 +1,6 @@
 /* Finds members that had to serve, and have failed every write or every read for a while. The other
  * rules about calls wait for one late response, so they never see a client that gives up early. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/past_roles.h"
 
@@ -135,11 +136,13 @@ static bool is_checked(const struct search *s, const struct call *call, size_t m
 static void fail(struct journal *journal, const struct series *series, const struct call *last,
                  size_t member)
 {
-    const char *what = journal_text(journal, "%s has served no %s, although its quorum was healthy",
-                                    journal->members[member].spec->name,
-                                    last->method == METHOD_PUT ? "write" : "linearizable read");
-    const char *details = journal_text(
-        journal, "all %zu that were sent to it from %s to %s have failed; its quorum had no fault",
+    const char *what =
+        text_printf(journal->mem, "%s has served no %s, although its quorum was healthy",
+                    journal->members[member].spec->name,
+                    last->method == METHOD_PUT ? "write" : "linearizable read");
+    const char *details = text_printf(
+        journal->mem,
+        "all %zu that were sent to it from %s to %s have failed; its quorum had no fault",
         series->count, failure_time(journal, series->first->sent_ns),
         failure_time(journal, last->sent_ns));
     size_t leader = leader_at(journal, last->sent_ns);

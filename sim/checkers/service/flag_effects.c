@@ -3,6 +3,7 @@
 #include "base/bisect.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/halt.h"
 #include "journal/incident.h"
@@ -35,8 +36,8 @@ static int64_t flag_ns(struct journal *journal, const char *name)
 static struct failure *fail(struct journal *journal, size_t member, const char *flag,
                             const char *what)
 {
-    what = journal_text(journal, "%s ignores --%s: %s", journal->members[member].spec->name, flag,
-                        what);
+    what = text_printf(journal->mem, "%s ignores --%s: %s", journal->members[member].spec->name,
+                       flag, what);
     return rule_broken(
         journal, RULE_FLAG,
         (struct breach){.what = what, .place = flag_short_name(flag), .members = bit(member)});
@@ -141,10 +142,11 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
 /* Returns true if a known bug explains the gap, so that later ones have to be checked. */
 static bool report_gap(struct journal *journal, size_t leader, const char *flag, int64_t from_ns)
 {
-    struct failure *f = fail(
-        journal, leader, flag,
-        journal_text(journal, "as a leader without faults, it has skipped an interval after %ss",
-                     failure_time(journal, from_ns)));
+    struct failure *f =
+        fail(journal, leader, flag,
+             text_printf(journal->mem,
+                         "as a leader without faults, it has skipped an interval after %ss",
+                         failure_time(journal, from_ns)));
     f->origin.from_ns = from_ns;
     return journal_explains(journal, f);
 }

@@ -3,6 +3,7 @@
  * the leader meanwhile, so its limit starts after that. */
 #include <signal.h>
 
+#include "base/text.h"
 #include "impl.h"
 #include "journal/incident.h"
 
@@ -122,10 +123,10 @@ static bool is_undisturbed(const struct journal *journal, const struct hand_over
 
 static void fail(struct journal *journal, const struct hand_over *h)
 {
-    const char *what = journal_text(journal, "no member has taken over from %s",
-                                    journal->members[h->leader].spec->name);
+    const char *what = text_printf(journal->mem, "no member has taken over from %s",
+                                   journal->members[h->leader].spec->name);
     const char *text =
-        journal_text(journal, "it got SIGTERM at %s", failure_time(journal, h->since_ns));
+        text_printf(journal->mem, "it got SIGTERM at %s", failure_time(journal, h->since_ns));
     rule_broken(journal, RULE_HANDS_OVER,
                 (struct breach){.what = what,
                                 .details = text,

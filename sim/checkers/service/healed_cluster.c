@@ -2,6 +2,7 @@
  * of each, and to the write of the settle phase. Those phases wait much longer, and the other rules
  * about calls end with the timeline, so nothing else would notice a stall of a few seconds. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/halt.h"
 #include "journal/past_roles.h"
@@ -60,11 +61,12 @@ static const struct failure *fail(struct journal *journal, enum rule_name rule, 
 {
     size_t leader = leader_at(journal, due_ns);
     const struct breach breach = {
-        .what = journal_text(journal, "%s took %s to respond to %s after the timeline",
-                             journal->members[member].spec->name,
-                             duration_text(journal, open.to_ns - open.from_ns), request),
-        .details = journal_text(journal, "its quorum had no fault, so the response was due at %s",
-                                failure_time(journal, due_ns)),
+        .what = text_printf(journal->mem, "%s took %s to respond to %s after the timeline",
+                            journal->members[member].spec->name,
+                            duration_text(journal, open.to_ns - open.from_ns), request),
+        .details =
+            text_printf(journal->mem, "its quorum had no fault, so the response was due at %s",
+                        failure_time(journal, due_ns)),
         .members = bit(member) | (leader != SIZE_MAX ? bit(leader) : 0),
         .call = call,
         .origin.from_ns = open.from_ns};

@@ -5,6 +5,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 static void fail_write(struct service_checkers *checkers, const struct accepted *a,
                        const char *what)
@@ -12,12 +13,12 @@ static void fail_write(struct service_checkers *checkers, const struct accepted 
     char within[32];
     duration_format(within, sizeof(within), checkers->facts->limits.accepted_ns);
     const char *first =
-        journal_text(checkers->journal, "%s %s a write, although its quorum was healthy",
-                     checkers->journal->members[a->member].spec->name, what);
+        text_printf(checkers->journal->mem, "%s %s a write, although its quorum was healthy",
+                    checkers->journal->members[a->member].spec->name, what);
     const char *text =
-        journal_text(checkers->journal, "accepted at %s, due within %s, leader %s",
-                     failure_time(checkers->journal, a->call_ns), within,
-                     checkers->journal->members[checkers->facts->leader.now.leader].spec->name);
+        text_printf(checkers->journal->mem, "accepted at %s, due within %s, leader %s",
+                    failure_time(checkers->journal, a->call_ns), within,
+                    checkers->journal->members[checkers->facts->leader.now.leader].spec->name);
     uint64_t members = bit(a->member) | bit(checkers->facts->leader.now.leader);
     rule_broken(
         checkers->journal, RULE_WRITE_DEADLINE,

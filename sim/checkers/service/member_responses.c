@@ -1,6 +1,7 @@
 /* Compares what members tell clients about the cluster with what they have reported of Raft: lists
  * of members with configurations, and the status with roles and applied entries. For etcd, roles
  * come from its Raft messages, and configurations from /members on its peer port. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
@@ -337,9 +338,9 @@ static const char *mistake_of(struct claim claim)
 struct failure *fail_member_answer(struct journal *journal, const struct call *call,
                                    enum rule_name rule, const char *mistake)
 {
-    const char *text = journal_text(journal, "%s\n%s: %s to %s at %s", mistake,
-                                    call->route->client->name, call_method_name(call->method),
-                                    call->route->endpoint, failure_time(journal, call->sent_ns));
+    const char *text = text_printf(journal->mem, "%s\n%s: %s to %s at %s", mistake,
+                                   call->route->client->name, call_method_name(call->method),
+                                   call->route->endpoint, failure_time(journal, call->sent_ns));
     return rule_broken(
         journal, rule,
         (struct breach){.details = text, .op = op_of_call(journal, call), .call = call});

@@ -1,6 +1,7 @@
 /* How long calls stay open. A client takes a timeout for an unknown outcome, which no model
  * contradicts, and never learns what a member still keeps for a call that has ended. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* A call of Lock or Election has its own place, and those of the calls that it makes. */
@@ -98,10 +99,10 @@ void check_open_calls(const struct facts *facts)
         } else if (may_have_cut_answer(facts, call)) {
             rule_exempted(journal, RULE_PATIENCE, EXEMPTION_CUT_ANSWER);
         } else {
-            fail_member_answer(journal, call, RULE_PATIENCE,
-                               journal_text(journal, "the call timed out after only %lldms of %lld",
-                                            (long long)(took_ns / MS_NS),
-                                            (long long)(wait_ns / MS_NS)));
+            fail_member_answer(
+                journal, call, RULE_PATIENCE,
+                text_printf(journal->mem, "the call timed out after only %lldms of %lld",
+                            (long long)(took_ns / MS_NS), (long long)(wait_ns / MS_NS)));
             break;
         }
     }

@@ -1,6 +1,7 @@
 /* What a leader without faults has to achieve for the other members: they catch up and serve
  * clients, and a learner that waits for it is promoted. The other checkers demand nothing of a
  * member before it has caught up. */
+#include "base/text.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
 
@@ -29,7 +30,7 @@ static void fail(struct journal *journal, enum rule_name rule, uint64_t members,
                  const char *condition, int64_t since_ns)
 {
     const char *text =
-        journal_text(journal, "%s since %s", condition, failure_time(journal, since_ns));
+        text_printf(journal->mem, "%s since %s", condition, failure_time(journal, since_ns));
     rule_broken(journal, rule,
                 (struct breach){
                     .what = what, .details = text, .members = members, .origin.from_ns = since_ns});
@@ -80,13 +81,13 @@ static void end_late(struct service_checkers *checkers, const struct member_view
         return;
     }
     fail(journal, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
-         stuck
-             ? journal_text(journal, "%s is stuck at entry %llu, although entry %llu is committed",
-                            m->spec->name, (unsigned long long)member_reached(m),
-                            (unsigned long long)journal->commit_max)
-             : journal_text(journal, "%s does not serve clients", m->spec->name),
-         journal_text(journal, "it has had no fault, and a working link to the leader %s,",
-                      leader->spec->name),
+         stuck ? text_printf(journal->mem,
+                             "%s is stuck at entry %llu, although entry %llu is committed",
+                             m->spec->name, (unsigned long long)member_reached(m),
+                             (unsigned long long)journal->commit_max)
+               : text_printf(journal->mem, "%s does not serve clients", m->spec->name),
+         text_printf(journal->mem, "it has had no fault, and a working link to the leader %s,",
+                     leader->spec->name),
          stuck ? p->advanced_ns : p->closed_ns);
 }
 
@@ -187,7 +188,8 @@ static void check_learners(struct service_checkers *checkers, const struct membe
     if (learner != SIZE_MAX && config_has(&leader->config, journal->members[learner].id) &&
         is_due_of_all(checkers->facts, RULE_PROMOTED, time->since_ns)) {
         fail(journal, RULE_PROMOTED, bit(learner),
-             journal_text(journal, "%s is still a learner", journal->members[learner].spec->name),
+             text_printf(journal->mem, "%s is still a learner",
+                         journal->members[learner].spec->name),
              "all members have been without faults", time->since_ns);
     }
 }

@@ -1,5 +1,6 @@
 /* Checks the promotions that no client has asked for. A leader promotes a learner by itself only if
  * that runs and has caught up; otherwise the new voter may cost the quorum. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Returns the learners that cannot have nine tenths of the leader's durable log. */
@@ -141,10 +142,10 @@ void check_promotions(const struct service_checkers *checkers)
             continue;
         }
         const char *text =
-            journal_text(journal, "%s promoted %s automatically at %s, although it %s",
-                         journal->members[promotion->by.leader].spec->name,
-                         journal->members[promotion->member].spec->name,
-                         failure_time(journal, promotion->by.time_ns), mistake);
+            text_printf(journal->mem, "%s promoted %s automatically at %s, although it %s",
+                        journal->members[promotion->by.leader].spec->name,
+                        journal->members[promotion->member].spec->name,
+                        failure_time(journal, promotion->by.time_ns), mistake);
         uint64_t members = bit(promotion->by.leader) | bit(promotion->member);
         const struct failure_origin origin = {.culprit =
                                                   journal->members[promotion->by.leader].spec->name,

@@ -1,5 +1,6 @@
 /* Checks that the clients of `load` connect again after an outage. The other checkers see only
  * calls that were sent, and the oracle's bound is only for new clients, which have no back-off. */
+#include "base/text.h"
 #include "impl.h"
 
 struct reconnecting {
@@ -45,12 +46,12 @@ static void fail(struct journal *journal, const struct call *call, size_t member
                  const struct period *connected)
 {
     const char *text =
-        journal_text(journal,
-                     "%s: %s has waited for a connection since %s, although it should have had one "
-                     "to %s since %s",
-                     call->route->client->name, call_method_name(call->method),
-                     failure_time(journal, call->queued_ns), journal->members[member].spec->name,
-                     failure_time(journal, connected->from_ns));
+        text_printf(journal->mem,
+                    "%s: %s has waited for a connection since %s, although it should have had one "
+                    "to %s since %s",
+                    call->route->client->name, call_method_name(call->method),
+                    failure_time(journal, call->queued_ns), journal->members[member].spec->name,
+                    failure_time(journal, connected->from_ns));
     rule_broken(journal, RULE_RECONNECTS,
                 (struct breach){.details = text,
                                 .members = bit(member),

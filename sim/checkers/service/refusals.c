@@ -1,6 +1,7 @@
 /* Checks refusals that the model of the API leaves open, because they depend on members, disks or
  * load. Each needs a cause in the run. An alarm needs one at any time. The others are checked while
  * the oracle says *must* and the member belongs to the quorum that must serve. */
+#include "base/text.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
 #include "responses/responses.h"
@@ -181,11 +182,11 @@ static void fail(struct refusing *r, const struct call *call, const char *mistak
 {
     struct journal *journal = r->journal;
     struct slice error = error_of(r->journal, call);
-    const char *what = journal_text(journal, "a request was refused without a reason: %.*s",
-                                    (int)error.len, (const char *)error.ptr);
-    const char *text = journal_text(journal, "%s\n%s: %s to %s at %s", mistake,
-                                    call->route->client->name, call_method_name(call->method),
-                                    call->route->endpoint, failure_time(journal, call->sent_ns));
+    const char *what = text_printf(journal->mem, "a request was refused without a reason: %.*s",
+                                   (int)error.len, (const char *)error.ptr);
+    const char *text = text_printf(journal->mem, "%s\n%s: %s to %s at %s", mistake,
+                                   call->route->client->name, call_method_name(call->method),
+                                   call->route->endpoint, failure_time(journal, call->sent_ns));
     rule_broken(journal, RULE_REFUSAL,
                 (struct breach){
                     .what = what, .details = text, .op = op_of_call(journal, call), .call = call});

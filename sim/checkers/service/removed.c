@@ -1,6 +1,7 @@
 /* Checks that a removed member exits. It learns of its removal from the log, or when the leader
  * refuses its connection. If it did not exit, its clients would get no answers. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/incident.h"
 
@@ -168,10 +169,10 @@ void removed_update(struct service_checkers *checkers)
             continue;
         }
         const char *what =
-            journal_text(journal, "%s still runs although it was removed", m->spec->name);
-        const char *text = journal_text(journal, "it has been able to reach %s since %s",
-                                        journal->members[leader].spec->name,
-                                        failure_time(journal, note->removed_ns));
+            text_printf(journal->mem, "%s still runs although it was removed", m->spec->name);
+        const char *text = text_printf(journal->mem, "it has been able to reach %s since %s",
+                                       journal->members[leader].spec->name,
+                                       failure_time(journal, note->removed_ns));
         rule_broken(journal, RULE_REMOVED_ENDS,
                     (struct breach){.what = what,
                                     .details = text,

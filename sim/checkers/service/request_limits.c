@@ -2,6 +2,7 @@
  * report work which the member has not done. The model of the API has neither limits nor members.
  */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/incident.h"
 #include "journal/symptom.h"
@@ -105,8 +106,8 @@ static void check_quota(struct enforcing *e, const struct call *call, struct wei
     if (match.bug != NULL && e->known_failures > 0) {
         return;
     }
-    const char *text = journal_text(
-        e->journal, "the keys had %llu bytes, the request costs %llu, and the quota is %llu",
+    const char *text = text_printf(
+        e->journal->mem, "the keys had %llu bytes, the request costs %llu, and the quota is %llu",
         (unsigned long long)bytes, (unsigned long long)weight.cost,
         (unsigned long long)e->quota_bytes);
     fail_member_answer(e->journal, call, RULE_QUOTA, text)->match = match;
@@ -127,14 +128,15 @@ static void check_write(struct enforcing *e, const struct call *call)
     if (weight.writes && bytes > e->request_bytes) {
         fail_member_answer(
             e->journal, call, RULE_LIMITS,
-            journal_text(e->journal, "the request has %llu bytes, and --max-request-bytes is %llu",
-                         (unsigned long long)bytes, (unsigned long long)e->request_bytes));
+            text_printf(e->journal->mem,
+                        "the request has %llu bytes, and --max-request-bytes is %llu",
+                        (unsigned long long)bytes, (unsigned long long)e->request_bytes));
     } else if (weight.ops > e->txn_ops) {
         fail_member_answer(
             e->journal, call, RULE_LIMITS,
-            journal_text(e->journal,
-                         "the transaction has %llu operations, and --max-txn-ops is %llu",
-                         (unsigned long long)weight.ops, (unsigned long long)e->txn_ops));
+            text_printf(e->journal->mem,
+                        "the transaction has %llu operations, and --max-txn-ops is %llu",
+                        (unsigned long long)weight.ops, (unsigned long long)e->txn_ops));
     } else if (e->quota_bytes != FLAG_NO_LIMIT) {
         check_quota(e, call, weight);
     }

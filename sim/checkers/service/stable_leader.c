@@ -1,17 +1,18 @@
 /* Checks that a leader with a prompt quorum stays in office (thesis 3.4, 4.2.3, 6.2): it does not
  * step down by itself, and its prompt followers neither time out nor listen to a candidate. A
  * leader that learns of a later term does step down, so that is not checked. */
+#include "base/text.h"
 #include "impl.h"
 
 static void fail(struct journal *journal, const struct member_view *m,
                  const struct prompt_time *time, const char *place, const char *what)
 {
     const char *first =
-        journal_text(journal, "election: stable-leader\n%s %s", m->spec->name, what);
+        text_printf(journal->mem, "election: stable-leader\n%s %s", m->spec->name, what);
     const char *text =
-        journal_text(journal, "%s has led a healthy quorum in term %llu since %s",
-                     journal->members[time->leader].spec->name, (unsigned long long)time->term,
-                     failure_time(journal, time->from_ns));
+        text_printf(journal->mem, "%s has led a healthy quorum in term %llu since %s",
+                    journal->members[time->leader].spec->name, (unsigned long long)time->term,
+                    failure_time(journal, time->from_ns));
     rule_broken(journal, RULE_STABLE_LEADER,
                 (struct breach){.what = first,
                                 .details = text,

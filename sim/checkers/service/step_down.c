@@ -1,5 +1,6 @@
 /* Checks that a leader steps down when it receives nothing from a quorum (thesis 6.2, check-quorum;
  * always on). This needs the true state of the links, which sim/checkers/raft does not have. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/incident.h"
 
@@ -81,12 +82,12 @@ void step_down_end(struct service_checkers *checkers, const struct member_view *
         return;
     }
     const char *what =
-        journal_text(checkers->journal,
-                     "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
-                     "reached it from a quorum of its voters",
-                     m->spec->name, (unsigned long long)note->unheard_term,
-                     failure_time(checkers->journal, note->unheard_ns),
-                     failure_time(checkers->journal, until_ns));
+        text_printf(checkers->journal->mem,
+                    "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
+                    "reached it from a quorum of its voters",
+                    m->spec->name, (unsigned long long)note->unheard_term,
+                    failure_time(checkers->journal, note->unheard_ns),
+                    failure_time(checkers->journal, until_ns));
     rule_broken(checkers->journal, RULE_CHECK_QUORUM,
                 (struct breach){.what = what,
                                 .members = bit(m->index),

@@ -1,4 +1,5 @@
 /* Finds transfers to a voter without faults that have not succeeded in time. */
+#include "base/text.h"
 #include "impl.h"
 
 /* True if another transfer or a membership change was requested so near that it may interfere. */
@@ -54,8 +55,8 @@ void check_transfers(const struct facts *facts)
             rule_held(journal, RULE_TRANSFER);
         } else {
             const char *text =
-                journal_text(journal, "%s: MoveLeader at %s", call->route->client->name,
-                             failure_time(journal, call->sent_ns));
+                text_printf(journal->mem, "%s: MoveLeader at %s", call->route->client->name,
+                            failure_time(journal, call->sent_ns));
             rule_broken(journal, RULE_TRANSFER,
                         (struct breach){.what = "the leadership transfer did not complete in time, "
                                                 "although both members were healthy",

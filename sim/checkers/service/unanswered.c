@@ -3,6 +3,7 @@
  * runs answers reads and writes by its request timeout. A call counts only if no fault affected the
  * links between clients and its member. Only for the simulator. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/halt.h"
 #include "pb/rpc.pb-c.h"
@@ -209,11 +210,12 @@ static int64_t timeout_due_ns(const struct waiting *w, const struct call *call)
 static void fail(struct journal *journal, const struct call *call, size_t member, const char *what,
                  enum rule_name rule, int64_t time_ns)
 {
-    const char *first = journal_text(journal, "%s %s", journal->members[member].spec->name, what);
+    const char *first =
+        text_printf(journal->mem, "%s %s", journal->members[member].spec->name, what);
     const char *text =
-        journal_text(journal, "%s: %s sent at %s, %s at %s", call->route->client->name,
-                     call_method_name(call->method), failure_time(journal, call->sent_ns),
-                     time_ns < call->end_ns ? "due" : "refused", failure_time(journal, time_ns));
+        text_printf(journal->mem, "%s: %s sent at %s, %s at %s", call->route->client->name,
+                    call_method_name(call->method), failure_time(journal, call->sent_ns),
+                    time_ns < call->end_ns ? "due" : "refused", failure_time(journal, time_ns));
     const struct breach breach = {.what = first,
                                   .details = text,
                                   .members = bit(member),
@@ -402,9 +404,10 @@ void check_unanswered(const struct facts *facts)
         }
         if (was_refused_for_leader(&w, call, member)) {
             const char *error = (const char *)error_of(journal, call).ptr;
-            fail(journal, call, member,
-                 journal_text(journal, "has refused a call, although it was healthy: %s", error),
-                 RULE_CALL_PROMPT, call->end_ns);
+            fail(
+                journal, call, member,
+                text_printf(journal->mem, "has refused a call, although it was healthy: %s", error),
+                RULE_CALL_PROMPT, call->end_ns);
         } else if (call->end_ns - call->sent_ns > facts->limits.local_ns) {
             check_call(&w, call, member);
         } else if (call->end == CALL_END_OK && is_sender_sound(&w, call)) {

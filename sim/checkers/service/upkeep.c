@@ -2,6 +2,7 @@
  * old files, and compactions. No answer shows whether it is done, so the last state of each
  * member is checked once, after the settle phase. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "env/state_hash.h"
 #include "impl.h"
 
@@ -26,7 +27,7 @@ static void note_segment(struct service_checkers *checkers, struct upkeep *u,
         return;
     }
     if (u->segment == NULL || strcmp(u->segment, e->persisted.file) != 0) {
-        u->segment = journal_copy(checkers->journal, slice_str(e->persisted.file));
+        u->segment = text_copy(checkers->journal->mem, e->persisted.file);
         *PUSH(checkers->journal, u->segment_ends) = 0;
     }
     index_t *end = &u->segment_ends.items[u->segment_ends.count - 1];
@@ -58,8 +59,9 @@ static void note_snapshot(struct journal *journal, struct upkeep *u, const struc
         rule_held(journal, RULE_FILE_DURABLE);
     } else {
         fail(journal, RULE_FILE_DURABLE, bit(m->index),
-             journal_text(journal, "%s relies on its snapshot at %llu, whose file is not durable",
-                          m->spec->name, (unsigned long long)e->snapshot.index));
+             text_printf(journal->mem,
+                         "%s relies on its snapshot at %llu, whose file is not durable",
+                         m->spec->name, (unsigned long long)e->snapshot.index));
     }
 }
 
@@ -320,8 +322,8 @@ void check_written_files(const struct facts *facts)
         const struct step_record *step = &journal->steps[i];
         if (step->unsynced != NULL) {
             fail(journal, RULE_FILE_DURABLE, 0,
-                 journal_text(journal, "`%s` has succeeded, but the file %s is not durable",
-                              journal->s->steps[i].action.ctl.text, step->unsynced));
+                 text_printf(journal->mem, "`%s` has succeeded, but the file %s is not durable",
+                             journal->s->steps[i].action.ctl.text, step->unsynced));
             return;
         }
         if (step->files_synced > 0) {

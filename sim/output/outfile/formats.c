@@ -119,11 +119,10 @@ static bool has_own_name(const struct buf *text, const char *path, enum outfile_
     const char *slash = strrchr(path, '/');
     const char *name = slash != NULL ? slash + 1 : path;
     const char *dot = strrchr(name, '.');
-    struct buf part = {.mem = text->mem};
-    buf_printf(&part, "%s%.*s%s", formats[format].before_name, dot != NULL ? (int)(dot - name) : 0,
-               name, formats[format].after_name);
-    const bool found = has(buf_slice(text), buf_cstr(&part));
-    buf_fini(&part);
+    char *part = text_printf(text->mem, "%s%.*s%s", formats[format].before_name,
+                             dot != NULL ? (int)(dot - name) : 0, name, formats[format].after_name);
+    const bool found = has(buf_slice(text), part);
+    mem_free(text->mem, part);
     return found;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define MANIFEST_BYTES_MAX ((size_t)64 << 20)
@@ -31,7 +32,7 @@ uint64_t manifest_checksum(const char *path)
 
 void manifest_add(struct manifest *m, struct manifest_entry entry)
 {
-    entry.name = mem_strdup(m->mem, entry.name, strlen(entry.name));
+    entry.name = text_copy(m->mem, entry.name);
     *ARRAY_PUSH(m->mem, m->entries) = entry;
     m->is_sorted = false;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define STAGING              ".quorate-staging-" /* then the process ID and a random part */
@@ -57,7 +58,7 @@ static const char *const *list(const struct outdir *dir, const char *path)
     const int count = scandir(path, &entries, is_child, alphasort);
     const char **names = mem_zalloc(dir->mem, (size_t)MAX(count, 0) + 1, sizeof(names[0]));
     for (int i = 0; i < count; i++) {
-        names[i] = mem_strdup(dir->mem, entries[i]->d_name, strlen(entries[i]->d_name));
+        names[i] = text_copy(dir->mem, entries[i]->d_name);
         free(entries[i]);
     }
     free(entries);
@@ -101,7 +102,6 @@ static void remove_abandoned(const struct outdir *dir)
 int outdir_open(const char *path, const char *kind, struct buf *why, struct outdir **out)
 {
     struct mem *mem = why->mem;
-    struct buf manifest_path = {.mem = mem};
     *out = NULL;
     if (outfile_make_directory(path, why) != 0) {
         return ERR_IO;
@@ -109,10 +109,10 @@ int outdir_open(const char *path, const char *kind, struct buf *why, struct outd
     if (access(path, W_OK | X_OK) != 0) {
         return outfile_fail(path, why);
     }
-    buf_printf(&manifest_path, "%s/.quorate-%s", path, kind);
+    const char *manifest_path = text_printf(mem, "%s/.quorate-%s", path, kind);
     struct outdir *dir = mem_alloc(mem, sizeof(*dir));
     *dir = (struct outdir){.path = path,
-                           .manifest_path = buf_cstr(&manifest_path),
+                           .manifest_path = manifest_path,
                            .earlier.mem = mem,
                            .written.mem = mem,
                            .claimed.mem = mem,
@@ -212,9 +212,8 @@ int outdir_claim(struct outdir *dir, const char *name)
 const char *outdir_staging(struct outdir *dir)
 {
     if (dir->staging == NULL) {
-        struct buf name = {.mem = dir->mem};
-        buf_printf(&name, STAGING "%d-XXXXXX", (int)getpid());
-        dir->staging = mkdtemp(join(dir, dir->path, buf_cstr(&name)));
+        const char *name = text_printf(dir->mem, STAGING "%d-XXXXXX", (int)getpid());
+        dir->staging = mkdtemp(join(dir, dir->path, name));
     }
     if (dir->staging == NULL) {
         (void)outfile_fail(dir->path, dir->why);

@@ -12,6 +12,7 @@
 
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define LINKS_MAX 40 /* as in Linux */
@@ -260,7 +261,7 @@ int outfile_move(const char *from, const char *path, struct buf *why)
 int outfile_make_directory(const char *path, struct buf *why)
 {
     struct stat status;
-    char *parent = mem_strdup(why->mem, path, strlen(path));
+    char *parent = text_copy(why->mem, path);
     for (char *slash = strchr(parent, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         (void)mkdir(parent, 0777);

@@ -1,5 +1,7 @@
 #include "calls_axis.h"
 
+#include "base/text.h"
+
 #define AXIS_PAD  48 /* before the first time and after the last */
 #define GAP_LEAST 20
 
@@ -74,13 +76,12 @@ int axis_x(const struct calls_axis *a, int64_t time_ns)
 
 const char *axis_seconds(const struct calls_axis *a, struct mem *mem, int64_t ns)
 {
-    struct buf text = {.mem = mem};
     int64_t unit = 1;
     for (int i = a->decimals; i < 9; i++) {
         unit *= 10;
     }
     int64_t units = ((ns < 0 ? -ns : ns) + unit / 2) / unit;
-    buf_printf(&text, "%s%lld.%0*lld", ns < 0 ? "-" : "", (long long)(units / (SEC_NS / unit)),
-               a->decimals, (long long)(units % (SEC_NS / unit)));
-    return buf_cstr(&text);
+    return text_printf(mem, "%s%lld.%0*lld", ns < 0 ? "-" : "",
+                       (long long)(units / (SEC_NS / unit)), a->decimals,
+                       (long long)(units % (SEC_NS / unit)));
 }

@@ -1,6 +1,7 @@
 /* Writes the page about the last night of a results file: totals, failures, and a section for each
  * query of reports/queries that has rows: the first line of the query's comment is the title, the
  * other lines explain the table, and a column NAME_percent is drawn as a bar. */
+#include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
 
@@ -183,10 +184,9 @@ static void write_totals(struct report_file *file, enum grade outcome, struct bu
         int64_t scenarios = sqlite3_column_int64(query, 5);
         if (left == 0) {
             left = sqlite3_column_int64(query, 4);
-            buf_printf(out,
-                       "<p class=\"totals\"><strong>%lld run%s</strong> of %lld scenario%s on ",
-                       (long long)left, left == 1 ? "" : "s", (long long)scenarios,
-                       scenarios == 1 ? "" : "s");
+            buf_printf(
+                out, "<p class=\"totals\"><strong>%lld run%s</strong> of %lld scenario%s on ",
+                (long long)left, text_plural(left), (long long)scenarios, text_plural(scenarios));
             say(out, text_at(query, 0));
             buf_add_str(out, ", build ");
             say(out, text_at(query, 1));

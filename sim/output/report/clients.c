@@ -1,6 +1,7 @@
 /* Reads how the requests of the clients of `load` ended, in intervals of a tenth of the distance
  * between the ticks of the time axis. */
 #include "base/assert.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* The clients of a group have the names GROUP.1, GROUP.2 and so on; no other client has a dot in
@@ -20,7 +21,7 @@ static struct client_group *group_of(struct report *r, const char *name)
         }
     }
     struct client_group *group = ARRAY_PUSH(r->mem, r->clients);
-    group->name = mem_strdup(r->mem, name, strlen(name));
+    group->name = text_copy(r->mem, name);
     return group;
 }
 

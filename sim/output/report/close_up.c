@@ -79,7 +79,7 @@ static bool has_row(sqlite3_stmt *query)
 static const char *column(const struct close_up *c, sqlite3_stmt *query, int index)
 {
     const char *text = (const char *)sqlite3_column_text(query, index);
-    return text != NULL ? mem_strdup(c->r->mem, text, strlen(text)) : "";
+    return text != NULL ? text_copy(c->r->mem, text) : "";
 }
 
 static void read_names(struct close_up *c)

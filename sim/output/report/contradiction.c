@@ -26,7 +26,7 @@ static int64_t cut_time(struct slice *line)
 static const char *cut_text(struct slice *line, struct mem *mem)
 {
     struct slice field = slice_cut(line, '\t');
-    return field.len > 0 ? mem_strdup(mem, (const char *)field.ptr, field.len) : "";
+    return field.len > 0 ? text_copy_slice(mem, field) : "";
 }
 
 static void read_message(struct shown_call *call, struct slice line, struct mem *mem)
@@ -115,7 +115,7 @@ static struct slice artifact(struct report_file *file, const struct report *r, c
         sqlite3_step(query) == SQLITE_ROW) {
         text = (const char *)sqlite3_column_text(query, 0);
     }
-    text = text != NULL ? mem_strdup(r->mem, text, strlen(text)) : "";
+    text = text != NULL ? text_copy(r->mem, text) : "";
     sqlite3_finalize(query);
     return slice_str(text);
 }
@@ -172,14 +172,13 @@ void report_calls_svg(struct slice lines, const char *source, bool only_order, s
 
 bool report_wrong_answer(const struct report *report, struct buf *out)
 {
-    struct buf source = {.mem = report->mem};
     if (report->wrong.calls.count == 0) {
         return false;
     }
-    buf_printf(&source, "%s    %s",
-               calls_explain_run(report) ? report->sum.fingerprint : report->wrong.fingerprint,
-               report->sum.id);
-    calls_draw(&report->wrong,
-               &(struct calls_frame){report, buf_cstr(&source), report->sum.clock, true}, out);
+    const char *source =
+        text_printf(report->mem, "%s    %s",
+                    calls_explain_run(report) ? report->sum.fingerprint : report->wrong.fingerprint,
+                    report->sum.id);
+    calls_draw(&report->wrong, &(struct calls_frame){report, source, report->sum.clock, true}, out);
     return true;
 }

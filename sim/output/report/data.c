@@ -104,7 +104,7 @@ static bool next(struct reading *g)
 static const char *text(struct reading *g, int column)
 {
     const char *value = (const char *)sqlite3_column_text(g->query, column);
-    return value != NULL ? mem_strdup(g->r->mem, value, strlen(value)) : "";
+    return value != NULL ? text_copy(g->r->mem, value) : "";
 }
 
 static int64_t number(struct reading *g, int column)
@@ -263,8 +263,7 @@ static void read_fault_titles(struct reading *g)
         struct slice rest = slice_str(text(g, 0));
         for (size_t i = 0; i < g->r->faults.count; i++) {
             struct slice line = slice_cut(&rest, '\n');
-            g->r->faults.items[i].title =
-                line.len > 0 ? mem_strdup(g->r->mem, (const char *)line.ptr, line.len) : NULL;
+            g->r->faults.items[i].title = line.len > 0 ? text_copy_slice(g->r->mem, line) : NULL;
         }
     }
 }

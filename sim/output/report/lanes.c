@@ -4,6 +4,7 @@
  * The configuration at any moment is the one with the greatest log index that any member has
  * applied. A restarted member applies older configurations again, which changes nothing. */
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* The state of a member at the current change. */
@@ -43,11 +44,9 @@ const char *lane_colour(enum lane_state state)
 const char *lane_label(const struct lane_span *span, int64_t width, struct mem *mem)
 {
     const char *words = span->state == LANE_NEVER ? "never started" : lane_state_name(span->state);
-    struct buf text = {.mem = mem};
-    buf_printf(&text, "%s, term %lld", words, (long long)span->term);
-    if (span->state == LANE_LEADER && span->term > 0 &&
-        text_width(buf_cstr(&text), FONT_SMALL) + 6 <= width) {
-        return buf_cstr(&text);
+    const char *text = text_printf(mem, "%s, term %lld", words, (long long)span->term);
+    if (span->state == LANE_LEADER && span->term > 0 && text_width(text, FONT_SMALL) + 6 <= width) {
+        return text;
     }
     return text_width(words, FONT_SMALL) + 6 <= width ? words : NULL;
 }

@@ -1,5 +1,6 @@
 /* Draws the latency of requests over time: for each group of clients and each kind of probe, a bar
  * for each interval, on a logarithmic scale. The time axis is that of the figure above it. */
+#include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
 
@@ -89,7 +90,7 @@ int latency_draw(struct report_file *file, struct report *r)
                                            "blue: the slowest; orange: the "
                                            "longest wait for a failure.</p>\n<figure role=\"img\" "
                                            "aria-label=\"Latency over time\">\n");
-            group = mem_strdup(r->mem, name, strlen(name));
+            group = text_copy(r->mem, name);
             begin_chart(r, group);
         }
         add_bar(r, query, 3, "slowest", true);

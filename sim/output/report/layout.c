@@ -1,5 +1,6 @@
 /* Lays out the figure from top to bottom: members, voters, availability, clients, then faults,
  * commands and violations. */
+#include "base/text.h"
 #include "chart.h"
 
 #define LANE_HEIGHT    18
@@ -208,10 +209,8 @@ static void lay_counts(struct layout *f)
     f->zero = f->y + height;
     f->keys = f->zero - (height + 32) / 2;
     for (int64_t n = 0; n <= f->voters_max; n += (11 + f->unit) / f->unit) {
-        struct buf text;
-        buf_init(&text, r->mem);
-        buf_printf(&text, "%lld", (long long)n);
-        chart_put(&f->small, CHART_LEFT - 10, f->zero - n * f->unit, buf_cstr(&text));
+        const char *text = text_printf(r->mem, "%lld", (long long)n);
+        chart_put(&f->small, CHART_LEFT - 10, f->zero - n * f->unit, text);
     }
     for (size_t i = 0; i < 3; i++) {
         chart_put(&f->notes, 52, f->keys + (int64_t)i * 16, keys[i]);
@@ -297,16 +296,15 @@ static void group_boxes(struct layout *f, const struct client_group *group, cons
 static void lay_group(struct layout *f, const struct client_group *group)
 {
     struct mem *mem = f->r->mem;
-    struct buf text;
-    buf_init(&text, mem);
-    buf_printf(&text, "%lld served, %lld late, %lld failed", (long long)group->sum.served,
-               (long long)group->sum.late, (long long)group->sum.failed);
+    const char *text =
+        text_printf(mem, "%lld served, %lld late, %lld failed", (long long)group->sum.served,
+                    (long long)group->sum.late, (long long)group->sum.failed);
     group_boxes(f, group, "served");
     group_boxes(f, group, "late");
     group_boxes(f, group, "failed");
     chart_put(&f->names, CHART_LEFT - 10, f->y + 9,
               text_fit(mem, group->name, FONT_SIZE, CHART_LEFT - 30));
-    chart_put(&f->small, CHART_LEFT - 10, f->y + 25, buf_cstr(&text));
+    chart_put(&f->small, CHART_LEFT - 10, f->y + 25, text);
     f->y += CLIENT_PITCH;
 }
 

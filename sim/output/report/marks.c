@@ -5,6 +5,7 @@
  * first row with enough space. After the last row, marks are drawn without labels and counted. */
 #include "base/assert.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "ctl/line.h"
 #include "impl.h"
 #include "legacy_results.h"
@@ -94,10 +95,7 @@ static void place(struct placing *p, struct mark mark)
 
 static const char *join(struct mem *mem, const char *a, const char *joint, const char *b)
 {
-    struct buf out;
-    buf_init(&out, mem);
-    buf_printf(&out, "%s%s%s", a, *b != '\0' ? joint : "", b);
-    return buf_cstr(&out);
+    return text_printf(mem, "%s%s%s", a, *b != '\0' ? joint : "", b);
 }
 
 /* True if the fault lasts until it is ended. Other faults are drawn as a single moment, even if
@@ -212,17 +210,16 @@ void marks_wrong_answer(const struct report *r, struct marks *out)
     struct placing p = {.r = r, .out = out};
     for (size_t i = 0; i < r->wrong.calls.count; i++) {
         const struct shown_call *call = &r->wrong.calls.items[i];
-        struct buf text = {.mem = r->mem};
-        buf_printf(&text, "%zu. %s%s: %s", i + 1,
-                   call->part == PART_WRONG   ? "wrong, "
-                   : call->part == PART_CAUSE ? "the cause, "
-                                              : "",
-                   call->member, call->request);
+        const char *text = text_printf(r->mem, "%zu. %s%s: %s", i + 1,
+                                       call->part == PART_WRONG   ? "wrong, "
+                                       : call->part == PART_CAUSE ? "the cause, "
+                                                                  : "",
+                                       call->member, call->request);
         place(&p,
               (struct mark){.from_ns = call->sent_ns,
                             .to_ns = call->answered_ns < r->to_ns ? call->answered_ns : r->to_ns,
                             .style = styles[call->part],
-                            .text = buf_cstr(&text)});
+                            .text = text});
     }
 }
 

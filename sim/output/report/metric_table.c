@@ -1,5 +1,6 @@
 /* The section of a run's page that lists its figures: a line for the cluster, and one for each
  * group of clients. */
+#include "base/text.h"
 #include "base/xml.h"
 #include "figures/figures.h"
 #include "impl.h"
@@ -47,7 +48,7 @@ void figure_list_write(struct report_file *file, struct report *r)
     while (good && sqlite3_step(query) == SQLITE_ROW) {
         if (group == NULL || strcmp(group, column(query, 0)) != 0) {
             buf_add_str(out, group == NULL ? "<h2>Metrics</h2>\n<dl>\n<dt>" : "</dd>\n<dt>");
-            group = mem_strdup(r->mem, column(query, 0), strlen(column(query, 0)));
+            group = text_copy(r->mem, column(query, 0));
             xml_escape(out, slice_str(*group != '\0' ? group : "the cluster"));
             buf_add_str(out, "</dt><dd>");
         }

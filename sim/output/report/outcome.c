@@ -1,5 +1,6 @@
 /* Outcomes on pages: that of one run with its caveats, and those of all runs by scenario. Files of
  * earlier releases have no table `outcome`; their runs count as unknown. */
+#include "base/text.h"
 #include "base/xml.h"
 #include "figures/labels.h"
 #include "impl.h"
@@ -15,7 +16,7 @@
 static const char *column(struct mem *mem, sqlite3_stmt *query, int index)
 {
     const char *text = (const char *)sqlite3_column_text(query, index);
-    return text != NULL ? mem_strdup(mem, text, strlen(text)) : "";
+    return text != NULL ? text_copy(mem, text) : "";
 }
 
 /* Returns NULL if the file lacks a table. */

@@ -295,7 +295,7 @@ static void write_share(struct page *p, const struct band *band)
         }
         buf_printf(p->out, "<span class=\"%s\" style=\"width:%lld.%lld%%\"></span>", states[i][0],
                    (long long)(share / 10), (long long)(share % 10));
-        buf_printf(&words, "%s%s %lld.%lld%%", words.len > 0 ? ", " : "", states[i][1],
+        buf_printf(&words, "%s%s %lld.%lld%%", text_comma(words.len), states[i][1],
                    (long long)(share / 10), (long long)(share % 10));
     }
     raw(p, "</div></td><td class=\"w\">");

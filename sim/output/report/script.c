@@ -111,9 +111,8 @@ static void write_block(struct buf *out, const char *name, const char *fields,
 
 static bool is_drawn(const struct buf *block, const char *style)
 {
-    struct buf field = {.mem = block->mem};
-    buf_printf(&field, "\t%s\n", style);
-    return block->len > 0 && text_find(buf_slice(block), buf_cstr(&field)) >= 0;
+    const char *field = text_printf(block->mem, "\t%s\n", style);
+    return block->len > 0 && text_find(buf_slice(block), field) >= 0;
 }
 
 /* Writes the legend of the colours that the figure has below the axis, in as many lines as it

@@ -1,4 +1,5 @@
 /* Finds the run that the user asked for. */
+#include "base/text.h"
 #include "impl.h"
 #include "resultdb/read.h"
 
@@ -13,7 +14,7 @@ struct choice {
 static const char *copy(struct mem *mem, sqlite3_stmt *query, int column)
 {
     const char *text = (const char *)sqlite3_column_text(query, column);
-    return text != NULL ? mem_strdup(mem, text, strlen(text)) : "";
+    return text != NULL ? text_copy(mem, text) : "";
 }
 
 void pick_list(struct report_file *file, const char *wanted, bool whole, struct buf *why)

@@ -1,6 +1,7 @@
 #define _DEFAULT_SOURCE
 #include "impl.h"
 
+#include "base/text.h"
 #include "base/xml.h"
 
 /* Returns the length in bytes of the UTF-8 character at `text`; 0 if it cannot be shown. */
@@ -95,7 +96,6 @@ const char *text_fit(struct mem *mem, const char *text, int64_t size, int64_t wi
 
 const char *text_fit_name(struct mem *mem, const char *name, int64_t size, int64_t width)
 {
-    struct buf out = {.mem = mem};
     const char *end = name + strlen(name);
     if (text_width(name, size) <= width) {
         return name;
@@ -103,8 +103,7 @@ const char *text_fit_name(struct mem *mem, const char *name, int64_t size, int64
     for (int i = 0; i < 4 && end > name && (uint8_t)end[-1] < 0x80; i++) {
         end--;
     }
-    buf_printf(&out, "%s%s", text_fit(mem, name, size, width - text_width(end, size)), end);
-    return buf_cstr(&out);
+    return text_printf(mem, "%s%s", text_fit(mem, name, size, width - text_width(end, size)), end);
 }
 
 const char *text_first_line(struct mem *mem, const char *text)

@@ -67,14 +67,13 @@ struct writing {
 static sqlite3_stmt *select_from(const struct writing *w, const char *columns, const char *rows,
                                  const char *rest)
 {
-    struct buf sql = {.mem = w->r->mem};
     sqlite3_stmt *query = NULL;
-    buf_printf(&sql, "SELECT %s FROM (%s) %s", columns, rows, rest);
-    if (sqlite3_prepare_v2(w->db, buf_cstr(&sql), -1, &query, NULL) == SQLITE_OK) {
+    char *sql = text_printf(w->r->mem, "SELECT %s FROM (%s) %s", columns, rows, rest);
+    if (sqlite3_prepare_v2(w->db, sql, -1, &query, NULL) == SQLITE_OK) {
         sqlite3_bind_int64(query, 1, w->r->number);
         sqlite3_bind_int64(query, 2, w->focus_ns);
     }
-    buf_fini(&sql);
+    mem_free(w->r->mem, sql);
     return query;
 }
 

@@ -136,7 +136,7 @@ static struct text_list select_each(const struct stored *from, const char *expre
     while (is_prepared && sqlite3_step(query) == SQLITE_ROW) {
         const char *text = (const char *)sqlite3_column_text(query, 0);
         if (text != NULL) {
-            text_list_add(&texts, mem_strdup(from->mem, text, strlen(text)), from->mem);
+            text_list_add(&texts, text_copy(from->mem, text), from->mem);
         }
     }
     sqlite3_finalize(query);
@@ -196,7 +196,7 @@ static struct text_list read_old_omitted_keys(const struct stored *from)
          rest.len > 0 && keys.count < VALUES_MAX;) {
         const struct slice key = text_trim(slice_cut(&rest, ','));
         if (key.len > 0) {
-            text_list_add(&keys, mem_strdup(from->mem, (const char *)key.ptr, key.len), from->mem);
+            text_list_add(&keys, text_copy_slice(from->mem, key), from->mem);
         }
     }
     return keys;

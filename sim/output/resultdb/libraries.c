@@ -7,6 +7,7 @@
 #include <yaml.h>
 
 #include "base/arch.h"
+#include "base/text.h"
 #include "http1/library.h"
 #include "impl.h"
 
@@ -52,7 +53,7 @@ const char *resultdb_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem
         sqlite3_bind_text(query, 2, buf_cstr(&versions), -1, SQLITE_STATIC) == SQLITE_OK &&
         sqlite3_step(query) == SQLITE_ROW) {
         const char *text = (const char *)sqlite3_column_text(query, 0);
-        changed = text != NULL ? mem_strdup(mem, text, strlen(text)) : NULL;
+        changed = text != NULL ? text_copy(mem, text) : NULL;
     }
     sqlite3_finalize(query);
     buf_fini(&versions);
@@ -69,7 +70,7 @@ const char *resultdb_architecture(sqlite3 *db, int64_t run, struct mem *mem)
         sqlite3_bind_int64(query, 1, run) == SQLITE_OK && sqlite3_step(query) == SQLITE_ROW) {
         name = resultdb_column_text(query, 0);
     }
-    name = mem_strdup(mem, name, strlen(name));
+    name = text_copy(mem, name);
     sqlite3_finalize(query);
     return name;
 }

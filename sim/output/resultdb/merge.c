@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "impl.h"
 #include "resultdb/privacy.h"
 
@@ -82,11 +83,10 @@ static int copy_table(struct resultdb *store, const char *table)
 
 static int drop_replaced(struct resultdb *store, const char *table)
 {
-    struct buf sql;
-    buf_init(&sql, store->mem);
-    buf_printf(&sql, "DELETE FROM main.%s WHERE run IN (SELECT gone FROM moved)", table);
-    int err = resultdb_sql(store, buf_cstr(&sql));
-    buf_fini(&sql);
+    char *sql =
+        text_printf(store->mem, "DELETE FROM main.%s WHERE run IN (SELECT gone FROM moved)", table);
+    int err = resultdb_sql(store, sql);
+    mem_free(store->mem, sql);
     return err;
 }
 

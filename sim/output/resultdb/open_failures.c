@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* Orders two states of one failure. */
@@ -33,7 +34,7 @@ struct reading {
 static const char *keep_text(struct reading *r, sqlite3_stmt *row, int column)
 {
     const char *text = resultdb_column_text(row, column);
-    char *copy = mem_strdup(r->store->mem, text, strlen(text));
+    char *copy = text_copy(r->store->mem, text);
     *ARRAY_PUSH(r->store->mem, r->texts) = copy;
     return copy;
 }

@@ -19,7 +19,7 @@ static struct slice column_slice(sqlite3_stmt *query, int at)
 static const char *column_copy(sqlite3_stmt *query, int at, struct mem *mem)
 {
     struct slice text = column_slice(query, at);
-    return mem_strdup(mem, text.ptr != NULL ? (const char *)text.ptr : "", text.len);
+    return text_copy_slice(mem, text);
 }
 
 /* Opens a results file for reading. Returns ERR_IO, or ERR_FORMAT if it is not a results file of

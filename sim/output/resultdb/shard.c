@@ -1,5 +1,6 @@
 #include "resultdb/shard.h"
 
+#include "base/text.h"
 #include "impl.h"
 
 #define MERGED_TABLE                                                                         \
@@ -87,7 +88,7 @@ int resultdb_shards_copy(struct resultdb *store)
 static const char *column_text(sqlite3_stmt *query, int column, struct mem *mem)
 {
     const char *text = (const char *)sqlite3_column_text(query, column);
-    return text != NULL ? mem_strdup(mem, text, strlen(text)) : "";
+    return text != NULL ? text_copy(mem, text) : "";
 }
 
 /* A test has the same seeds each night, so yesterday's row would hide that a shard is missing. */

@@ -27,8 +27,7 @@ struct source {
 
 static struct slice copy(struct database *db, struct slice bytes)
 {
-    return slice_of(bytes.len > 0 ? mem_strdup(db->mem, (const char *)bytes.ptr, bytes.len) : "",
-                    bytes.len);
+    return slice_of(bytes.len > 0 ? text_copy_slice(db->mem, bytes) : "", bytes.len);
 }
 
 /* Returns false if the value is no KeyValue. */

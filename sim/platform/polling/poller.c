@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/json_read.h"
+#include "base/text.h"
 #include "client/client.h"
 #include "pb/rpc.pb-c.h"
 #include "peer/fetch.h"
@@ -326,8 +327,8 @@ struct poller *poller_new(struct mem *mem, const struct polled_ports *ports,
 {
     struct poller *p = mem_zalloc(mem, 1, sizeof(*p));
     p->ports = *ports;
-    p->ports.client_host = mem_strdup(mem, ports->client_host, strlen(ports->client_host));
-    p->ports.peer_host = mem_strdup(mem, ports->peer_host, strlen(ports->peer_host));
+    p->ports.client_host = text_copy(mem, ports->client_host);
+    p->ports.peer_host = text_copy(mem, ports->peer_host);
     p->plain = plain;
     p->list.mem = mem;
     p->done = done;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 
 struct sockaddr_in loopback_address(uint16_t port)
 {
@@ -39,7 +40,7 @@ struct address *addresses_get(struct addresses *addresses, struct slice name)
         }
     }
     struct address *address = mem_zalloc(addresses->mem, 1, sizeof(*address));
-    address->name = mem_strdup(addresses->mem, (const char *)name.ptr, name.len);
+    address->name = text_copy_slice(addresses->mem, name);
     const char *colon = strrchr(address->name, ':');
     address->named_port = colon != NULL ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
     for (enum side side = 0; side < SIDES; side++) {

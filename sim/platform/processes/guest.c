@@ -7,6 +7,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "ctl/ctl.h"
 #include "env/ops.h"
@@ -165,9 +166,8 @@ static size_t add_tls_flags(struct processes *p, const struct env_program *progr
         {ctl_is_program(program) ? "key" : "key-file", files->key}};
     size_t count = 0;
     for (; count < TLS_FLAGS && files->key != NULL; count++) {
-        struct buf arg = {.mem = p->platform.mem};
-        buf_printf(&arg, "--%s=%s", flags[count].name, flags[count].value);
-        args[count] = buf_cstr(&arg);
+        args[count] =
+            text_printf(p->platform.mem, "--%s=%s", flags[count].name, flags[count].value);
     }
     return count;
 }

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 
 #define CHUNK_MS 20 /* at the rate of a link */
 
@@ -23,7 +24,7 @@ void links_add(struct links *links, const char *label, uint32_t from, uint32_t t
                const struct net_fault *fault, int64_t now_ns)
 {
     *ARRAY_PUSH(links->mem, links->faults) =
-        (struct link_fault){.label = mem_strdup(links->mem, label, strlen(label)),
+        (struct link_fault){.label = text_copy(links->mem, label),
                             .from = from,
                             .to = to,
                             .fault = *fault,

@@ -1,5 +1,6 @@
 /* Runs the engine's events in real time, between the turns of libuv's loop. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 static void on_news(struct engine_event *event)
@@ -33,9 +34,7 @@ void loop_enter(struct processes *p)
 bool loop_check(struct processes *p, int err, const char *action)
 {
     if (err != 0 && p->platform.trouble == NULL) {
-        struct buf text = {.mem = p->platform.mem};
-        buf_printf(&text, "cannot %s: %s", action, strerror(-err));
-        p->platform.trouble = buf_cstr(&text);
+        p->platform.trouble = text_printf(p->platform.mem, "cannot %s: %s", action, strerror(-err));
     }
     return err == 0;
 }

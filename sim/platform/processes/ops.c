@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* What time limits assume of a machine that is busy, but does not starve any process. */
@@ -13,9 +14,7 @@
 
 static const char *path_of(struct processes *p, const char *kind, size_t number)
 {
-    struct buf path = {.mem = p->platform.mem};
-    buf_printf(&path, "%s/%s-%zu", p->workdir.path, kind, number);
-    return buf_cstr(&path);
+    return text_printf(p->platform.mem, "%s/%s-%zu", p->workdir.path, kind, number);
 }
 
 static void on_trapped(struct syncs *syncs)

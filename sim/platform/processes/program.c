@@ -1,6 +1,7 @@
 /* Tasks that are processes of their own: servers, and external programs such as an application. */
 #include <poll.h>
 
+#include "base/text.h"
 #include "impl.h"
 
 #define OUTPUT_KEPT                                                                 \
@@ -90,9 +91,7 @@ size_t program_tls_vars(const struct processes *p, struct mem *mem, const char *
                                            {"ETCDCTL_KEY", files->key}};
     size_t count = 0;
     for (; count < TLS_VARS && files->key != NULL; count++) {
-        struct buf text = {.mem = mem};
-        buf_printf(&text, "%s=%s", vars[count].name, vars[count].value);
-        out[count] = buf_cstr(&text);
+        out[count] = text_printf(mem, "%s=%s", vars[count].name, vars[count].value);
     }
     return count;
 }

@@ -1,6 +1,7 @@
 /* The run's end of the channels of agents (platform/agent.h). */
 #include <errno.h>
 
+#include "base/text.h"
 #include "disk/volumes.h"
 #include "impl.h"
 #include "native/channel.h"
@@ -35,7 +36,7 @@ static struct installation *installation_of(const struct machine *machine)
 static const char *cut_text(struct mem *mem, struct slice *rest)
 {
     const struct slice text = slice_cut(rest, '\0');
-    return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
+    return text_copy_slice(mem, text);
 }
 
 static const char *const *cut_list(struct mem *mem, struct slice *rest, size_t most)

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "disk/contents.h"
 #include "disk/fault.h"
 #include "disk/kernel.h"
@@ -197,16 +198,15 @@ static void sim_free(struct platform *platform)
 static const char *sim_give_file(struct platform *platform, struct machine *machine,
                                  const char *name, struct slice bytes, bool is_update)
 {
-    struct buf path = {.mem = platform->mem};
-    buf_printf(&path, GIVEN_DIRECTORY "/%s", name);
-    name = buf_cstr(&path) + sizeof(GIVEN_DIRECTORY);
-    bytes = slice_of(mem_strdup(platform->mem, (const char *)bytes.ptr, bytes.len), bytes.len);
+    const char *path = text_printf(platform->mem, GIVEN_DIRECTORY "/%s", name);
+    name = path + sizeof(GIVEN_DIRECTORY);
+    bytes = slice_of(text_copy_slice(platform->mem, bytes), bytes.len);
     if (machine != NULL) {
         host_give_file(simulated_host(machine), name, bytes, is_update);
     } else {
         applications_give_file((struct simulated *)platform, name, bytes, is_update);
     }
-    return buf_cstr(&path);
+    return path;
 }
 
 static const char *sim_resolve(const struct platform *platform, const char *name)

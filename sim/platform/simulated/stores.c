@@ -18,9 +18,8 @@ static struct node *add_node(void *data, struct node *server, const char *name)
 {
     struct simulated *sim = data;
     const struct task *member = &task_of(sim, server)->task;
-    struct buf text = {.mem = sim->platform.mem};
-    buf_printf(&text, "%s.%s", member->name, name);
-    return simulated_node(task_new(member->machine, buf_cstr(&text)));
+    const char *text = text_printf(sim->platform.mem, "%s.%s", member->name, name);
+    return simulated_node(task_new(member->machine, text));
 }
 
 static void blame_driver(void *data, const char *kind, const char *text)
@@ -47,9 +46,7 @@ static void note_crash(struct simulated *sim, struct node *node, int code, struc
     struct simulated_task *t = task_of(sim, node);
     if (t->is_store && t->crash_code == 0) {
         t->crash_code = code;
-        t->task.exit_reason =
-            reason.len > 0 ? mem_strdup(sim->platform.mem, (const char *)reason.ptr, reason.len)
-                           : NULL;
+        t->task.exit_reason = reason.len > 0 ? text_copy_slice(sim->platform.mem, reason) : NULL;
         t->crash_due.run = on_crash_due;
         engine_set(sim->platform.engine, &t->crash_due,
                    sim->platform.engine->now_ns + EXIT_WAIT_NS);

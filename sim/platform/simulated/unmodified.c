@@ -1,6 +1,7 @@
 /* Members that are an unmodified program, their pollers, and the clients beside them. */
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "impl.h"
 #include "native/native.h"
@@ -13,7 +14,7 @@
 void unmodified_end_run(struct simulated *sim, const char *kind, const char *text)
 {
     if (sim->platform.trouble == NULL) {
-        sim->platform.trouble = mem_strdup(sim->platform.mem, text, strlen(text));
+        sim->platform.trouble = text_copy(sim->platform.mem, text);
         sim->platform.trouble_kind = kind;
         engine_stop(sim->platform.engine);
     }
@@ -21,10 +22,9 @@ void unmodified_end_run(struct simulated *sim, const char *kind, const char *tex
 
 void unmodified_refuse(struct simulated *sim, const char *program, const char *why)
 {
-    struct buf text = {.mem = sim->platform.mem};
-    buf_printf(&text, "cannot run %s: %s", program, why);
-    unmodified_end_run(sim, node_fault_name(NODE_UNSUPPORTED), buf_cstr(&text));
-    buf_fini(&text);
+    char *text = text_printf(sim->platform.mem, "cannot run %s: %s", program, why);
+    unmodified_end_run(sim, node_fault_name(NODE_UNSUPPORTED), text);
+    mem_free(sim->platform.mem, text);
 }
 
 /* Opens a program at its first use. Returns NULL and ends the run if it cannot run. */
@@ -45,8 +45,7 @@ static struct native_program *program_at(struct simulated *sim, const char *path
     if (program == NULL) {
         unmodified_refuse(sim, path, why);
     } else {
-        *ARRAY_PUSH(mem, sim->programs) =
-            (struct opened_program){mem_strdup(mem, path, strlen(path)), program};
+        *ARRAY_PUSH(mem, sim->programs) = (struct opened_program){text_copy(mem, path), program};
     }
     return program;
 }
@@ -54,15 +53,13 @@ static struct native_program *program_at(struct simulated *sim, const char *path
 void unmodified_give_up(const struct simulated_task *t, const struct native_program *program)
 {
     struct simulated *sim = simulated_of(&t->task);
-    struct buf text = {.mem = sim->platform.mem};
     enum node_fault fault = node_fault(t->node) == NODE_STUCK ? NODE_STUCK : NODE_UNSUPPORTED;
-    buf_printf(&text, "%s: %s", t->task.name, node_fault_text(t->node));
+    char *text = text_printf(sim->platform.mem, "%s: %s", t->task.name, node_fault_text(t->node));
     if (sim->platform.trouble == NULL) {
         sim->platform.is_application_trouble = t->is_application;
     }
-    unmodified_end_run(sim, native_machine_failed(program) ? NULL : node_fault_name(fault),
-                       buf_cstr(&text));
-    buf_fini(&text);
+    unmodified_end_run(sim, native_machine_failed(program) ? NULL : node_fault_name(fault), text);
+    mem_free(sim->platform.mem, text);
 }
 
 void unmodified_open(struct simulated *sim, const struct target *target)
@@ -193,9 +190,8 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
         adapt_url(t, "listen-peer-urls", &peer);
     }
     if (t->poller == NULL) {
-        struct buf name = {.mem = sim->platform.mem};
-        buf_printf(&name, "%s poller", t->task.name);
-        t->poller = task_new(t->task.machine, buf_cstr(&name));
+        const char *name = text_printf(sim->platform.mem, "%s poller", t->task.name);
+        t->poller = task_new(t->task.machine, name);
         t->poller->hidden = true;
     }
     const struct node_start start = {.program = &program,

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define PROGRAM "program" /* its file's name is no input: the program does not see it */
@@ -33,7 +34,7 @@ const char *checksums_of(struct slice paths, struct mem *mem)
     struct buf text = {.mem = mem};
     while (paths.len > 0) {
         struct slice line = slice_cut(&paths, '\n');
-        const char *path = mem_strdup(mem, (const char *)line.ptr, line.len);
+        const char *path = text_copy_slice(mem, line);
         const char *slash = strrchr(path, '/');
         uint64_t checksum = 0;
         if (checksum_of(path, &checksum)) {

@@ -26,7 +26,7 @@ static bool program_has(const char *path, const char *title, const struct action
         go_code_nearest(code, at->function, why);
     } else if (at->lock > f->locks) {
         buf_printf(why, "`lock`: %s of %s has %u lock%s; an inlined RLock does not count", f->name,
-                   title, f->locks, f->locks == 1 ? "" : "s");
+                   title, f->locks, text_plural(f->locks));
     } else if (a->kind == ACTION_HOLD && f->spots[at->lock].grow == 0) {
         buf_printf(why,
                    "%s is a closure, and cannot be paused at its entry; name a `lock` in it, or a "
@@ -101,7 +101,7 @@ static const char *go_program_of(const char *line, struct mem *mem)
     if (word.len == 0 || app_line_needs_shell(line)) {
         return NULL;
     }
-    const char *name = mem_strdup(mem, (const char *)word.ptr, word.len);
+    const char *name = text_copy_slice(mem, word);
     const char *path = strchr(name, '/') != NULL ? name : program_search(mem, name);
     return path != NULL && go_code_of(path)->count > 0 ? path : NULL;
 }

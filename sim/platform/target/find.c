@@ -71,13 +71,13 @@ int ask_server(const struct target *target, const char *first, const char *secon
 static void set_version(struct target *target, const char *text, const char *number,
                         struct mem *mem)
 {
-    struct buf version = {.mem = mem};
     if (strstr(text, ARCH_VARIABLE) != NULL) {
         variables_set(target, ARCH_VARIABLE, ARCH_VARIABLE_VALUE, mem);
     }
-    buf_printf(&version, "simulated %s %.*s", kind_of(target), (int)strcspn(number, "\n"), number);
-    target->version = strchr(buf_cstr(&version), ' ') + 1;
-    target->title = target->simulated ? buf_cstr(&version) : target->version;
+    const char *version =
+        text_printf(mem, "simulated %s %.*s", kind_of(target), (int)strcspn(number, "\n"), number);
+    target->version = strchr(version, ' ') + 1;
+    target->title = target->simulated ? version : target->version;
 }
 
 static int read_version(struct target *target, const char *kind, struct buf *why)
@@ -187,8 +187,7 @@ int target_add_program(struct target *target, struct slice given,
 {
     struct slice path = given;
     struct slice label = slice_cut(&path, '=');
-    const char *name = mem_strdup(why->mem, (const char *)label.ptr, label.len);
-    struct buf platform = {.mem = why->mem};
+    const char *name = text_copy_slice(why->mem, label);
     struct target program;
     if (path.len == 0 || !scenario_name_is_valid(label)) {
         buf_printf(why, "--program takes a name and a path, as in new=/opt/etcd/etcd; not \"%.*s\"",
@@ -201,11 +200,11 @@ int target_add_program(struct target *target, struct slice given,
                                                           : "that name is given twice");
         return ERR_USAGE;
     }
-    buf_printf(&platform, "%.*s=%.*s", (int)strcspn(target->name, "="), target->name, (int)path.len,
-               (const char *)path.ptr);
+    const char *platform = text_printf(why->mem, "%.*s=%.*s", (int)strcspn(target->name, "="),
+                                       target->name, (int)path.len, (const char *)path.ptr);
     size_t before = why->len;
     buf_printf(why, "--program %s: ", name);
-    if (find(buf_cstr(&platform), &program, why) != 0) {
+    if (find(platform, &program, why) != 0) {
         return ERR_NOT_FOUND;
     }
     if (target->driver != NULL && program.lacks != target->lacks) {

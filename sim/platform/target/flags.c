@@ -5,6 +5,7 @@
 
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "symbols/symbols.h"
 
 #define OLD                    "experimental-"
@@ -179,10 +180,9 @@ uint64_t target_wal_segment_variable(const struct target *target)
 bool target_renames(const struct target *target, const struct flag *flag, struct buf *how)
 {
     const char *name = flag->written != NULL ? flag->written : flag->name;
-    struct buf arg = {.mem = how->mem};
-    buf_printf(&arg, "--%s=%s", name, flag->value);
-    const char *own = spelled(target, buf_cstr(&arg), how->mem);
-    if (strcmp(own, buf_cstr(&arg)) == 0) {
+    const char *arg = text_printf(how->mem, "--%s=%s", name, flag->value);
+    const char *own = spelled(target, arg, how->mem);
+    if (strcmp(own, arg) == 0) {
         return false;
     }
     buf_printf(how, "%s %s --%s, and got %s instead", target->version,
@@ -230,12 +230,10 @@ static const char *untried_argument(const struct target *target, const struct fl
                                     struct buf *facts)
 {
     struct buf arg = {.mem = facts->mem};
-    struct buf accepted = {.mem = facts->mem};
-    struct buf missing = {.mem = facts->mem};
-    buf_printf(&accepted, "\n--%s=%s\n", flag->name, flag->value);
-    if (strstr(buf_cstr(target->tried), buf_cstr(&accepted)) != NULL ||
-        strstr(buf_cstr(facts), buf_cstr(&accepted)) != NULL || leads_outside(target, flag->name)) {
-        buf_fini(&accepted);
+    char *accepted = text_printf(facts->mem, "\n--%s=%s\n", flag->name, flag->value);
+    if (strstr(buf_cstr(target->tried), accepted) != NULL ||
+        strstr(buf_cstr(facts), accepted) != NULL || leads_outside(target, flag->name)) {
+        mem_free(facts->mem, accepted);
         return NULL;
     }
     const struct renamed *row = renamed_as(target, slice_str(flag->name));
@@ -247,11 +245,11 @@ static const char *untried_argument(const struct target *target, const struct fl
     buf_add_str(&arg, flag->value);
     const char *name = buf_cstr(&arg) + 2;
     int name_len = (int)strcspn(name, "=");
-    buf_printf(&missing, "\n!%.*s\n", name_len, name);
-    if (strstr(buf_cstr(target->tried), buf_cstr(&missing)) != NULL) {
+    const char *missing = text_printf(facts->mem, "\n!%.*s\n", name_len, name);
+    if (strstr(buf_cstr(target->tried), missing) != NULL) {
         return NULL;
     }
-    buf_printf(facts, "%s+%.*s\n", buf_cstr(&accepted), name_len, name);
+    buf_printf(facts, "%s+%.*s\n", accepted, name_len, name);
     return buf_cstr(&arg);
 }
 

@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "ctl/line.h"
 #include "database/database.h"
 #include "scenario/service_addresses.h"
@@ -584,7 +585,7 @@ struct refusals target_refusals(const struct target *target, const struct scenar
 
 static void add_name(struct buf *removed, const char *name)
 {
-    buf_printf(removed, "%s%s", removed->len > 0 ? ", " : "", name);
+    buf_printf(removed, "%s%s", text_comma(removed->len), name);
 }
 
 /* Keeps these variants of a kind of fault; with 0 the kind is removed. Reports only the loss of

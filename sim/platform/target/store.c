@@ -201,7 +201,6 @@ int target_find_store(const char *name, target_describe_fn *describe, struct tar
 {
     struct mem *mem = why->mem;
     struct description d = {.driver = mem_zalloc(mem, 1, sizeof(*d.driver))};
-    struct buf command = {.mem = mem};
     struct buf title = {.mem = mem};
     if (!slice_starts_with(slice_str(name), PREFIX) || name[strlen(PREFIX)] == '\0') {
         buf_add_str(why,
@@ -215,23 +214,21 @@ int target_find_store(const char *name, target_describe_fn *describe, struct tar
         buf_printf(why, "cannot run the driver %s: %s", given, strerror(errno));
         return ERR_NOT_FOUND;
     }
-    buf_printf(&command, "%s%s", strchr(given, '/') != NULL ? "" : "./", given);
-    d.driver->command = buf_cstr(&command);
+    d.driver->command = text_printf(mem, "%s%s", strchr(given, '/') != NULL ? "" : "./", given);
     d.driver->snapshot_writes = SNAPSHOT_WRITES;
     if (!ask_driver(describe, &d, why)) {
         return ERR_NOT_FOUND;
     }
     buf_printf(&title, "simulated %.*s", (int)d.name.len, (const char *)d.name.ptr);
     /* The run records the checksums of the files that the driver uses, as for an application. */
-    *target =
-        (struct target){.name = name,
-                        .label = PROGRAM_FIRST,
-                        .path = path,
-                        .title = buf_cstr(&title),
-                        .version = mem_strdup(title.mem, (const char *)d.name.ptr, d.name.len),
-                        .checksums = "",
-                        .lacks = abilities_lacking(d.driver),
-                        .driver = d.driver,
-                        .simulated = true};
+    *target = (struct target){.name = name,
+                              .label = PROGRAM_FIRST,
+                              .path = path,
+                              .title = buf_cstr(&title),
+                              .version = text_copy_slice(title.mem, d.name),
+                              .checksums = "",
+                              .lacks = abilities_lacking(d.driver),
+                              .driver = d.driver,
+                              .simulated = true};
     return 0;
 }

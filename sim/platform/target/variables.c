@@ -1,4 +1,5 @@
 /* Environment variables for members. */
+#include "base/text.h"
 #include "impl.h"
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
@@ -16,7 +17,7 @@ static const char *flag_of(const struct target *target, const char *name, struct
     if (target->driver != NULL || !slice_starts_with(slice_str(name), "ETCD_")) {
         return NULL;
     }
-    char *flag = mem_strdup(mem, name + 5, strlen(name + 5));
+    char *flag = text_copy(mem, name + 5);
     for (char *c = flag; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? '-' : *c | 0x20);
     }

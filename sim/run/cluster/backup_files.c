@@ -2,6 +2,7 @@
 #include "cluster/backup_files.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "bolt/read.h"
 #include "scripted.h"
 
@@ -24,12 +25,6 @@ struct search {
     const char *directory;
     struct left_files found;
 };
-
-bool path_has_suffix(const char *path, const char *suffix)
-{
-    const size_t len = strlen(path);
-    return len >= strlen(suffix) && strcmp(path + len - strlen(suffix), suffix) == 0;
-}
 
 /* True for the files that a member works with. */
 static bool is_in_use(const struct member *m, const char *path)
@@ -54,14 +49,14 @@ static bool is_encoded(struct slice head)
 
 static size_t restored_among(const struct search *s, const char *path)
 {
-    if (s->member == NULL || !path_has_suffix(path, DATABASE_SUFFIX)) {
+    if (s->member == NULL || !text_ends_with(path, DATABASE_SUFFIX)) {
         return 0;
     }
     const int len = (int)(strlen(path) - strlen("snap/db"));
     const struct raft_process_start start = {
         .host = member_raft_host(),
         .data = s->member,
-        .wal_dir = journal_text(s->journal, "%.*swal", len - 1, path + 1)};
+        .wal_dir = text_printf(s->journal->mem, "%.*swal", len - 1, path + 1)};
     return wal_summarize(&start, false, &(struct wal_summary){0}).restored_among;
 }
 
@@ -86,8 +81,8 @@ static bool classify(const struct search *s, struct left_file *file)
         }
     }
     const bool is_known =
-        slice_starts_with(head, "\177ELF") || path_has_suffix(file->path, ".pyc") ||
-        path_has_suffix(file->path, ".wal") || strstr(file->path, "/member/") != NULL;
+        slice_starts_with(head, "\177ELF") || text_ends_with(file->path, ".pyc") ||
+        text_ends_with(file->path, ".wal") || strstr(file->path, "/member/") != NULL;
     file->kind = LEFT_OPAQUE;
     return file->bytes >= PACKED_BYTES_MIN && !is_known && is_encoded(head);
 }
@@ -99,7 +94,7 @@ static int visit(void *data, const char *name, uint64_t offset, struct slice byt
         return 0;
     }
     struct left_file file = {.member = s->member != NULL ? s->member->index : SIZE_MAX,
-                             .path = journal_text(s->journal, "%s/%s", s->directory, name),
+                             .path = text_printf(s->journal->mem, "%s/%s", s->directory, name),
                              .bytes = offset};
     if (!is_in_use(s->member, file.path) && classify(s, &file)) {
         *PUSH(s->journal, s->found) = file;

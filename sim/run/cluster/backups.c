@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "ctl/ctl.h"
 #include "impl.h"
 
@@ -22,7 +23,7 @@ void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
         command.name = ctl_line_value(line, "name");
         command.name = *command.name != '\0' ? command.name : "default";
         if (*command.dir == '\0') {
-            command.dir = journal_text(cluster->journal, "%s.etcd", command.name);
+            command.dir = text_printf(cluster->journal->mem, "%s.etcd", command.name);
         }
         command.wal_dir = ctl_line_value(line, "wal-dir");
         command.skips_hash = ctl_line_is_on(line, "skip-hash-check");
@@ -46,7 +47,7 @@ static void note_file(void *data, const char *name, bool durable)
     if (durable) {
         w->record->files_synced++;
     } else if (strcmp(name, "lock") != 0) {
-        w->record->unsynced = journal_copy(w->journal, slice_str(name));
+        w->record->unsynced = text_copy(w->journal->mem, name);
     }
 }
 

@@ -1,5 +1,6 @@
 /* The cluster epochs of a run, and which of them is the current one. All checks apply within one
  * epoch. epoch_assignment.c decides to which one a member belongs. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/backups.h"
 
@@ -65,8 +66,8 @@ static void tell_change(struct cluster *cluster, size_t before)
     size_t member = epoch_at(cluster, journal->epoch)->member;
     const char *text = member == SIZE_MAX
                            ? "the first cluster is the current one again"
-                           : journal_text(journal, "the cluster of %s is now the current one",
-                                          journal->members[member].spec->name);
+                           : text_printf(journal->mem, "the cluster of %s is now the current one",
+                                         journal->members[member].spec->name);
     journal_add_row(journal, ROW_PLAIN, "cluster", text)->detail =
         is_alive(cluster, before) ? "The timeline's columns and `leader` now refer to it. The "
                                     "other cluster still has a quorum."

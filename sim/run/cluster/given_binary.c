@@ -35,9 +35,9 @@ static const struct target *find_server(struct member *m, const struct member_la
         text_printable(&shown, slice_cut(&lines, '\n'));
         machine_refuse(
             m->host,
-            journal_text(cluster->journal,
-                         "%s cannot run %s as a member\n%s\ninstall the binary of an etcd release",
-                         m->spec->name, launch->path, buf_cstr(&shown)));
+            text_printf(cluster->journal->mem,
+                        "%s cannot run %s as a member\n%s\ninstall the binary of an etcd release",
+                        m->spec->name, launch->path, buf_cstr(&shown)));
     }
     return found;
 }
@@ -60,8 +60,8 @@ bool given_binary_select(struct member *m, const struct member_launch *launch)
     const char *before = member_server(m)->version;
     const struct target *server = NULL;
     if (launch->other_binary != NULL && is_replaced_by_option(m, launch)) {
-        const char *text = journal_text(journal, "%s of --on ran in place of %s",
-                                        journal->options.target->version, launch->path);
+        const char *text = text_printf(journal->mem, "%s of --on ran in place of %s",
+                                       journal->options.target->version, launch->path);
         journal_not_done(journal, NOT_DONE_RENAMED, 0, text)->count = 1;
     } else if (launch->other_binary != NULL) {
         server = find_server(m, launch);
@@ -73,16 +73,16 @@ bool given_binary_select(struct member *m, const struct member_launch *launch)
     const char *version = member_server(m)->version;
     if (m->view->ever_started && etcd_minor(version) > etcd_minor(before) + 1) {
         journal_add_caveat(journal, CAVEAT_UNTESTED,
-                           journal_text(journal,
-                                        "a member went from %s to %s; etcd supports only upgrades "
-                                        "to the next minor version",
-                                        before, version),
+                           text_printf(journal->mem,
+                                       "a member went from %s to %s; etcd supports only upgrades "
+                                       "to the next minor version",
+                                       before, version),
                            1);
     }
     if (strcmp(version, before) != 0) {
         m->view->ever_booted = false; /* it may rightly refuse the data or the flags */
         journal_add_member_row(journal, ROW_PLAIN, ROW_SAYS_OTHER, m->index,
-                               journal_text(journal, "runs %s from %s", version, launch->path));
+                               text_printf(journal->mem, "runs %s from %s", version, launch->path));
     }
     return true;
 }
@@ -93,8 +93,8 @@ void given_binary_check_served(const struct member *m)
     if (strverscmp(version, OLDEST_POLLED) < 0) {
         machine_refuse(
             m->host,
-            journal_text(
-                m->cluster->journal,
+            text_printf(
+                m->cluster->journal->mem,
                 "%s runs %s, which does not report its applied index\ninstall " OLDEST_POLLED
                 " or later",
                 m->spec->name, version));

@@ -8,6 +8,7 @@
 
 #include "base/duration.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "cluster/tls.h"
 #include "given_tls.h"
 #include "platform/scripted_member.h"
@@ -150,14 +151,14 @@ static void follow_renewals(struct given_tls *tls)
         }
         own->first_certificates = own->first_certificates != 0 ? own->first_certificates : hash;
         struct buf *list = &names[hash == own->first_certificates ? 0 : 1];
-        buf_printf(list, "%s%s", list->len > 0 ? ", " : "", cluster->members[i].spec->name);
+        buf_printf(list, "%s%s", text_comma(list->len), cluster->members[i].spec->name);
     }
     tls->has_compared_renewals = journal->phase >= RUN_SETTLING;
     if (tls->has_compared_renewals && names[0].len > 0 && names[1].len > 0) {
         journal_add_caveat(
             journal, CAVEAT_UNTESTED,
-            journal_text(journal, "the runbook has replaced certificates of %s, but none of %s",
-                         buf_cstr(&names[1]), buf_cstr(&names[0])),
+            text_printf(journal->mem, "the runbook has replaced certificates of %s, but none of %s",
+                        buf_cstr(&names[1]), buf_cstr(&names[0])),
             1);
     }
     buf_fini(&names[0]);

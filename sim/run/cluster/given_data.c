@@ -4,6 +4,7 @@
  * continues where the last process has left it, the member has its own data, under whatever path.
  * Anything else counts like a disk that a step has replaced. */
 #include "base/each.h"
+#include "base/text.h"
 #include "cluster/backup_files.h"
 #include "listed.h"
 #include "scripted.h"
@@ -26,8 +27,8 @@ static void visit_segment(void *data, const char *name, bool durable)
     const char *suffix = strrchr(name, '.');
     (void)durable;
     if (suffix != NULL && strcmp(suffix, ".wal") == 0) {
-        search->newest = journal_text(search->member->cluster->journal, "%s/%s",
-                                      search->member->scripted->wal_dir, name);
+        search->newest = text_printf(search->member->cluster->journal->mem, "%s/%s",
+                                     search->member->scripted->wal_dir, name);
     }
 }
 
@@ -131,9 +132,9 @@ void given_data_examine(struct member *m, const struct flag_list *flags)
     m->data = flag_value_or(flags, "data-dir", "");
     s->wal_dir = flag_value_or(flags, "wal-dir", "");
     if (*s->wal_dir == '\0') {
-        s->wal_dir = journal_text(journal, "%s/member/wal", m->data);
+        s->wal_dir = text_printf(journal->mem, "%s/member/wal", m->data);
     }
-    s->database = journal_text(journal, "%s/member/snap/db", m->data);
+    s->database = text_printf(journal->mem, "%s/member/snap/db", m->data);
     s->has_database = false;
     s->segment = NULL;
     m->view->lost_directory = false;
@@ -215,7 +216,7 @@ void given_data_watch(struct member *m)
     if (lacks_wal || has_lost_database(m)) {
         m->view->lost_directory = true;
         journal_add_row(journal, ROW_PLAIN, m->spec->name,
-                        journal_text(journal, "runs on, although its %s was removed or moved",
-                                     lacks_wal ? "WAL" : "database"));
+                        text_printf(journal->mem, "runs on, although its %s was removed or moved",
+                                    lacks_wal ? "WAL" : "database"));
     }
 }

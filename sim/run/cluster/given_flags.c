@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "scenario/flag_file.h"
 #include "scripted.h"
 
@@ -155,17 +156,15 @@ static void add_defaults(struct reading *r)
     const struct target *server = member_server(m);
     const char *name = set_default(r, "name", "default");
     const char *url = set_default(r, "initial-advertise-peer-urls", DEFAULT_PEER_URL);
-    struct buf directory = {.mem = r->mem};
-    struct buf alone = {.mem = r->mem};
-    buf_printf(&directory, "%s.etcd", name);
-    buf_printf(&alone, "%s=%s", name, url);
-    set(r, "data-dir", on_disk(r, set_default(r, "data-dir", buf_cstr(&directory))));
+    const char *directory = text_printf(r->mem, "%s.etcd", name);
+    const char *alone = text_printf(r->mem, "%s=%s", name, url);
+    set(r, "data-dir", on_disk(r, set_default(r, "data-dir", directory)));
     if (*flag_value_or(&r->flags, "wal-dir", "") != '\0') {
         set(r, "wal-dir", on_disk(r, flag_value_or(&r->flags, "wal-dir", "")));
     }
     if (*flag_value_or(&r->flags, "discovery", "") == '\0' &&
         *flag_value_or(&r->flags, "discovery-srv", "") == '\0') {
-        (void)set_default(r, "initial-cluster", buf_cstr(&alone));
+        (void)set_default(r, "initial-cluster", alone);
     }
     (void)set_default(r, "initial-cluster-state", "new");
     (void)set_default(r, "initial-cluster-token", "etcd-cluster");

@@ -48,7 +48,7 @@ static const char *load_error_of(const struct check *c, const struct parsed_end 
     if (unread->error != 0) {
         return about(
             c, unread->path,
-            journal_text(c->journal, "cannot be read by etcd (%s)", strerror(-unread->error)));
+            text_printf(c->journal->mem, "cannot be read by etcd (%s)", strerror(-unread->error)));
     }
     return certificate_has_key(end->own, buf_slice(&files->key.text))
                ? NULL
@@ -86,9 +86,9 @@ static const char *verify(const struct check *c, const struct member *m,
     if (flaw == FLAW_NOT_YET_VALID) {
         machine_refuse(
             m->host,
-            journal_text(c->journal,
-                         "on %s, %s by the simulated clock\nset that clock with --date YYYY-MM-DD",
-                         m->spec->name, text));
+            text_printf(c->journal->mem,
+                        "on %s, %s by the simulated clock\nset that clock with --date YYYY-MM-DD",
+                        m->spec->name, text));
     }
     return text;
 }
@@ -103,7 +103,7 @@ static const char *check_names(const struct check *c, const struct member *m,
             cluster_member_at(c->cluster, url.host) == m->index &&
             !certificate_names(end->own, url.host)) {
             return about(c, end->files->certificate.path,
-                         journal_text(c->journal, "has no SAN for %s", url.host));
+                         text_printf(c->journal->mem, "has no SAN for %s", url.host));
         }
     }
     return NULL;
@@ -122,17 +122,17 @@ static const char *check_client_urls(const struct check *c, const struct member 
         (spec->dns_name != NULL && certificate_names(end->own, spec->dns_name))) {
         return NULL;
     }
-    return check_names(c, m, end,
-                       journal_text(c->journal, "https://%s:%d", spec->host, spec->client_port));
+    return check_names(
+        c, m, end, text_printf(c->journal->mem, "https://%s:%d", spec->host, spec->client_port));
 }
 
 static void refuse(const struct check *c, const struct member *m, const char *why,
                    const char *advice)
 {
     machine_refuse(m->host,
-                   journal_text(c->journal,
-                                "Quorate cannot tell whether clients can connect to %s: %s\n%s",
-                                m->spec->name, why, advice));
+                   text_printf(c->journal->mem,
+                               "Quorate cannot tell whether clients can connect to %s: %s\n%s",
+                               m->spec->name, why, advice));
 }
 
 static bool is_signed_by(const struct check *c, const struct parsed_end *end,
@@ -177,8 +177,8 @@ static const char *check_common_ca(const struct check *c, const struct member *f
         return NULL;
     }
     return about(c, far->files->certificate.path,
-                 journal_text(c->journal, "of %s is signed by a CA that the clients of %s lack",
-                              to->spec->name, from->spec->name));
+                 text_printf(c->journal->mem, "of %s is signed by a CA that the clients of %s lack",
+                             to->spec->name, from->spec->name));
 }
 
 static const char *check_common_name(const struct check *c, const struct parsed_end *end,
@@ -211,12 +211,12 @@ static const char *check_peer(const struct check *c, const struct member *other,
     const char *why = verify(c, owner, server, verifier->trusted, true);
     why = why != NULL ? why : check_names(c, owner, server, urls);
     if (why == NULL && verifier->trusted == NULL) { /* members have no CAs of the system */
-        return journal_text(c->journal, "%s has no peer-trusted-ca-file", other->spec->name);
+        return text_printf(c->journal->mem, "%s has no peer-trusted-ca-file", other->spec->name);
     }
     why = why != NULL ? why : verify(c, owner, dialer, verifier->trusted, false);
     why = why != NULL ? why : check_common_name(c, dialer, flag_of(other, "peer-cert-allowed-cn"));
-    return why != NULL ? journal_text(c->journal, "%s rejects %s, whose %s", other->spec->name,
-                                      owner->spec->name, why)
+    return why != NULL ? text_printf(c->journal->mem, "%s rejects %s, whose %s", other->spec->name,
+                                     owner->spec->name, why)
                        : NULL;
 }
 
@@ -250,7 +250,7 @@ static void check_pairs(const struct check *c, uint64_t members)
         EACH_MEMBER (b, opponents[a]) {
             if (__builtin_popcountll(opponents[a]) >= __builtin_popcountll(opponents[b])) {
                 c->tls->members[a].peer_problem =
-                    journal_text(c->journal, "fails TLS handshakes: %s", reasons[a]);
+                    text_printf(c->journal->mem, "fails TLS handshakes: %s", reasons[a]);
             }
         }
     }
@@ -294,8 +294,9 @@ static void check_members(struct check *c, uint64_t members)
         struct member_tls *own = &c->tls->members[i];
         const char *why = check_clients(c, m);
         own->client_problem =
-            why != NULL ? journal_text(c->journal, "fails the TLS handshakes of clients: %s", why)
-                        : NULL;
+            why != NULL
+                ? text_printf(c->journal->mem, "fails the TLS handshakes of clients: %s", why)
+                : NULL;
         if (why == NULL && own->peer_problem == NULL && m->view->published &&
             c->ends[i][END_CLIENT_PORT].own != NULL && c->journal->phase >= RUN_SETTLING) {
             note_doubts(c, m);

@@ -1,5 +1,6 @@
 /* Copes with the listeners of a scripted member that use TLS, which polls and the built-in clients
  * lack. */
+#include "base/text.h"
 #include "base/url.h"
 #include "fault/installed_files.h"
 #include "scripted.h"
@@ -45,8 +46,8 @@ static const char *edited_file(struct journal *journal, const char *text, const 
                                const char *value, const char *url)
 {
     const char *end = end_of_value(text, key, value);
-    return end != NULL ? journal_text(journal, "%.*s,%s%s", (int)(end - text), text, url, end)
-                       : journal_text(journal, "%s\n%s: %s,%s\n", text, key, value, url);
+    return end != NULL ? text_printf(journal->mem, "%.*s,%s%s", (int)(end - text), text, url, end)
+                       : text_printf(journal->mem, "%s\n%s: %s,%s\n", text, key, value, url);
 }
 
 static void add_listener(struct settings *s, const char *flag, const char *variable,
@@ -54,7 +55,7 @@ static void add_listener(struct settings *s, const char *flag, const char *varia
 {
     struct journal *journal = s->member->cluster->journal;
     const char *before = flag_value_or(s->flags, flag, "");
-    const char *urls = journal_text(journal, "%s,%s", before, url);
+    const char *urls = text_printf(journal->mem, "%s,%s", before, url);
     for (size_t i = 0; i < s->flags->count; i++) {
         if (strcmp(s->flags->items[i].name, flag) == 0) {
             s->flags->items[i].value = urls;
@@ -70,19 +71,19 @@ static void add_listener(struct settings *s, const char *flag, const char *varia
             return;
         }
     }
-    *s->added++ = journal_text(journal, "--%s=%s", flag, urls);
+    *s->added++ = text_printf(journal->mem, "--%s=%s", flag, urls);
 }
 
 static const char *loopback_url(const struct member *m, int port)
 {
-    return journal_text(m->cluster->journal, "http://127.0.0.1:%d", port);
+    return text_printf(m->cluster->journal->mem, "http://127.0.0.1:%d", port);
 }
 
 static const char *hidden_url(const struct member *m)
 {
-    return journal_text(m->cluster->journal, "http://%s:%d",
-                        scenario_url_host(member_own_address(m), m->cluster->mem),
-                        PLAINTEXT_CLIENT_PORT);
+    return text_printf(m->cluster->journal->mem, "http://%s:%d",
+                       scenario_url_host(member_own_address(m), m->cluster->mem),
+                       PLAINTEXT_CLIENT_PORT);
 }
 
 void given_listeners_add(struct member *m, const struct member_launch *launch,
@@ -103,8 +104,8 @@ void given_listeners_add(struct member *m, const struct member_launch *launch,
     if (*file != '\0' && (for_peers || for_clients)) {
         struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
         struct buf text = {.mem = mem_pool_mem(pool)};
-        path = journal_text(journal, "/%s", given_file_read(m, launch, file, &text));
-        s.file_text = journal_copy(journal, buf_slice(&text));
+        path = text_printf(journal->mem, "/%s", given_file_read(m, launch, file, &text));
+        s.file_text = text_copy_slice(journal->mem, buf_slice(&text));
         mem_pool_free(pool);
     }
     if (for_peers) {

@@ -3,16 +3,12 @@
  * printed. */
 #include <string.h>
 
+#include "base/text.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
 
 static const char *const names[] = {"ETCD_INITIAL_ADVERTISE_PEER_URLS", "ETCD_INITIAL_CLUSTER",
                                     "ETCD_INITIAL_CLUSTER_STATE", "ETCD_NAME"};
-
-static const char *copy(const struct cluster *cluster, struct slice text)
-{
-    return mem_strdup(cluster->mem, (const char *)text.ptr, text.len);
-}
 
 /* Returns the text before the separator, and removes it and the separator from *rest. Without a
  * separator, the whole text is returned. */
@@ -94,7 +90,7 @@ void member_added(struct member *m, struct slice out)
             if (slice_starts_with(line, names[i]) && line.len > len + 2 && line.ptr[len] == '=') {
                 struct slice value = slice_of(line.ptr + len + 2, line.len - len - 3);
                 m->settings[m->setting_count++] =
-                    (struct env_var){names[i], copy(m->cluster, value)};
+                    (struct env_var){names[i], text_copy_slice(m->cluster->mem, value)};
             }
         }
     }
@@ -242,7 +238,8 @@ static void list_add(struct cluster *cluster, struct slice id, struct slice url,
     }
     member = member != SIZE_MAX ? member : journal_find_member(cluster->journal, number);
     if (member != SIZE_MAX) {
-        const char *urls = scenario_replace(cluster->mem, copy(cluster, url), " ", ",");
+        const char *urls =
+            scenario_replace(cluster->mem, text_copy_slice(cluster->mem, url), " ", ",");
         *PUSH(cluster, cluster->list) = (struct listed){number, member, urls, started, learner};
     }
 }

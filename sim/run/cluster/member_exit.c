@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 void member_stop(struct member *m)
@@ -61,7 +62,7 @@ void member_note_end(const struct member *m, struct member_view *view)
     view->disk_is_damaged = view->on_damaged_disk || !machine_disk_is(m->host, DISK_IS_SOUND) ||
                             totals.losses != m->disk_losses;
     view->db_is_damaged = machine_disk_has_damaged(
-        m->host, journal_text(m->cluster->journal, "%s/member/snap/db", m->data));
+        m->host, text_printf(m->cluster->journal->mem, "%s/member/snap/db", m->data));
     view->ended_as = earlier ? m->data_id : view->id;
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 
 static void copy_ids(member_id_t *to, size_t *to_count, const member_id_t *from, size_t count)
@@ -178,7 +179,7 @@ static void observe_persisted(struct member *m, const struct obs_event *e)
     }
     if (newest->file == NULL || strcmp(newest->file, file) != 0) {
         m->logs[1] = *newest;
-        newest->file = mem_strdup(m->cluster->mem, file, strlen(file));
+        newest->file = text_copy(m->cluster->mem, file);
         newest->end = 0;
     }
     newest->covered = e->persisted.offset;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "journal/incident.h"
 #include "scripted.h"
 
@@ -27,9 +28,8 @@ const char **flags_as_arguments(const struct flag_list *flags, struct mem *mem)
     const char **args = mem_zalloc(mem, flags->count + 2, sizeof(args[0]));
     args[0] = "quorated";
     for (size_t i = 0; i < flags->count; i++) {
-        struct buf text = {.mem = mem};
-        buf_printf(&text, "--%s=%s", flags->items[i].name, flags->items[i].value);
-        args[i + 1] = buf_cstr(&text);
+        const char *text = text_printf(mem, "--%s=%s", flags->items[i].name, flags->items[i].value);
+        args[i + 1] = text;
     }
     return args;
 }

@@ -1,4 +1,5 @@
 /* Connects the processes of members whose messages are read to the model of Raft. */
+#include "base/text.h"
 #include "journal/halt.h"
 #include "journal/incident.h"
 #include "journal/rule_results.h"
@@ -70,7 +71,7 @@ static const char *name_of(void *data, member_id_t id)
             return other->spec->name;
         }
     }
-    return journal_text(cluster->journal, "%llx", (unsigned long long)id);
+    return text_printf(cluster->journal->mem, "%llx", (unsigned long long)id);
 }
 
 static void count_case(void *data, enum rule_name rule, bool held)

@@ -51,7 +51,7 @@ static void evaluate(const struct member *m, bool held, const char *mistake)
         rule_held(journal, RULE_RESTORE);
     } else {
         const char *what =
-            journal_text(journal, "the restored member %s %s", m->spec->name, mistake);
+            text_printf(journal->mem, "the restored member %s %s", m->spec->name, mistake);
         rule_broken(journal, RULE_RESTORE, (struct breach){.what = what, .members = bit(m->index)});
     }
 }
@@ -86,11 +86,10 @@ void restore_check_bump(const struct member *m, const struct obs_event *e)
     }
     /* Any other bump leaves a state that differs from the backup's, which breaks state/hash. */
     if (m->restored_among != 0 && (bump == 0 || bump == restore->bump)) {
-        evaluate(
-            m, restore->bump == bump,
-            journal_text(m->cluster->journal,
-                         "begins %lld revisions after its backup, and --bump-revision was %lld",
-                         (long long)bump, (long long)restore->bump));
+        evaluate(m, restore->bump == bump,
+                 text_printf(m->cluster->journal->mem,
+                             "begins %lld revisions after its backup, and --bump-revision was %lld",
+                             (long long)bump, (long long)restore->bump));
     }
 }
 
@@ -155,7 +154,7 @@ void cluster_check_restore(const struct cluster *cluster, const struct task *nod
         }
         const char *mistake = mistake_of(c, error);
         if (mistake != NULL) {
-            const char *what = journal_text(journal, "the restore of %s %s", c->file, mistake);
+            const char *what = text_printf(journal->mem, "the restore of %s %s", c->file, mistake);
             rule_broken(journal, RULE_RESTORE, (struct breach){.what = what});
         } else if (node->exit_code == 0) {
             rule_held(journal, RULE_RESTORE);

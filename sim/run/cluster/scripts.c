@@ -1,5 +1,6 @@
 #include "scripted.h"
 
+#include "base/text.h"
 #include "fault/installed_files.h"
 #include "journal/root_login.h"
 #include "target/target.h"
@@ -87,8 +88,8 @@ static void keep_flags(struct member *m, const struct flag_list *flags)
     view->flags.items = mem_zalloc(journal->mem, flags->count, sizeof(struct flag));
     view->flags.count = flags->count;
     for (size_t i = 0; i < flags->count; i++) {
-        view->flags.items[i].name = journal_copy(journal, slice_str(flags->items[i].name));
-        view->flags.items[i].value = journal_copy(journal, slice_str(flags->items[i].value));
+        view->flags.items[i].name = text_copy(journal->mem, flags->items[i].name);
+        view->flags.items[i].value = text_copy(journal->mem, flags->items[i].value);
     }
 }
 

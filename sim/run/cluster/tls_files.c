@@ -1,4 +1,5 @@
 /* Writes the files for TLS, and names them in the flags of members. */
+#include "base/text.h"
 #include "base/url.h"
 #include "cluster/pod_names.h"
 #include "impl.h"
@@ -14,9 +15,10 @@ static struct key_owner owner_of(const struct cluster *cluster, const char *name
 
 struct key_owner tls_authority(const struct cluster *cluster, enum authority authority)
 {
-    return owner_of(cluster,
-                    journal_text(cluster->journal, "%s authority", scenario_authorities[authority]),
-                    authority);
+    return owner_of(
+        cluster,
+        text_printf(cluster->journal->mem, "%s authority", scenario_authorities[authority]),
+        authority);
 }
 
 struct hosts {
@@ -31,7 +33,7 @@ static void add_instances(const struct cluster *cluster, enum app_tool tool, str
     for (size_t i = 0; i < s->instance_count; i++) {
         if (s->apps[s->instances[i].app].tool == tool) {
             *PUSH(cluster, *hosts) =
-                journal_text(cluster->journal, INSTANCE_ADDRESS_PREFIX "%zu", i + 1);
+                text_printf(cluster->journal->mem, INSTANCE_ADDRESS_PREFIX "%zu", i + 1);
         }
     }
 }
@@ -81,7 +83,7 @@ static struct hosts hosts_of(const struct member *m)
     }
     if ((m->cluster->journal->given->nemesis[NEMESIS_MEMBERSHIP].variants & 1U << DRAW_MOVE) != 0) {
         *PUSH(m->cluster, hosts) =
-            journal_text(m->cluster->journal, MOVED_PREFIX "%zu", m->index + 1);
+            text_printf(m->cluster->journal->mem, MOVED_PREFIX "%zu", m->index + 1);
     }
     add_instances(m->cluster, APP_GATEWAY, &hosts); /* they pass the handshake on */
     return hosts;
@@ -101,7 +103,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
     const bool is_update = party->paths.certificate != NULL; /* it is the last of the first files */
     if (party->paths.key == NULL) {
         key_write(&owner, &text);
-        party->texts.key = journal_copy(cluster->journal, buf_slice(&text));
+        party->texts.key = text_copy_slice(cluster->journal->mem, buf_slice(&text));
         party->paths.key =
             platform_give_file(cluster->platform, machine, "key.pem", buf_slice(&text), false);
         buf_clear(&text);
@@ -115,7 +117,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
         if (!party->expired) {
             *PUSH(cluster, party->unexpired) = (struct revoked_certificate){signer, tls->serial};
         }
-        party->texts.certificate = journal_copy(cluster->journal, buf_slice(&text));
+        party->texts.certificate = text_copy_slice(cluster->journal->mem, buf_slice(&text));
         party->paths.certificate =
             platform_give_file(cluster->platform, machine, "cert.pem", buf_slice(&text), is_update);
         mem_free(cluster->mem, hosts.items);
@@ -126,7 +128,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
                 certificate_write(&(struct certificate){&self, &self, 1, false, NULL, 0}, &text);
             }
         }
-        party->texts.authorities = journal_copy(cluster->journal, buf_slice(&text));
+        party->texts.authorities = text_copy_slice(cluster->journal->mem, buf_slice(&text));
         party->paths.authorities =
             platform_give_file(cluster->platform, machine, "ca.pem", buf_slice(&text), is_update);
     }
@@ -291,8 +293,8 @@ int cluster_tls_port(const struct cluster *cluster, const char *host)
 
 const char *tls_application_url(const struct member *m)
 {
-    return journal_text(m->cluster->journal, "https://%s:%d", m->spec->host,
-                        cluster_tls_port(m->cluster, m->spec->host));
+    return text_printf(m->cluster->journal->mem, "https://%s:%d", m->spec->host,
+                       cluster_tls_port(m->cluster, m->spec->host));
 }
 
 void tls_note_client_cert_auth(const struct member *m, bool is_on)
@@ -336,13 +338,13 @@ const char *tls_listen_urls(const struct member *m, const char *urls, bool of_pe
         return of_peers ? urls : tls_advertised_urls(m, urls);
     }
     if (!of_peers && journal_has_tls_port(m->cluster->journal)) {
-        return journal_text(m->cluster->journal, "%s,%s", urls, tls_application_url(m));
+        return text_printf(m->cluster->journal->mem, "%s,%s", urls, tls_application_url(m));
     }
     if (url_parse(slice_cut(&rest, ','), &first) != 0 || !first.secure) {
         return urls;
     }
-    return journal_text(m->cluster->journal, "%s,http://%s:%d", urls, m->spec->host,
-                        of_peers ? POLLED_PEER_PORT : PLAINTEXT_CLIENT_PORT);
+    return text_printf(m->cluster->journal->mem, "%s,http://%s:%d", urls, m->spec->host,
+                       of_peers ? POLLED_PEER_PORT : PLAINTEXT_CLIENT_PORT);
 }
 
 const struct tls_files *tls_member_files(const struct member *m)

@@ -4,6 +4,7 @@
  * their connections, and fail whenever they need another one: such a link is faulty, and the oracle
  * demands nothing. Between processes that never could, the link is cut. Probes and commands connect
  * anew, so they do not reach a member from the moment at which a handshake fails. */
+#include "base/text.h"
 #include "impl.h"
 #include "tls_state.h"
 
@@ -76,7 +77,7 @@ static const char *names_of(const struct cluster *cluster, struct tls_owners own
     struct buf text = {.mem = cluster->mem};
     for (size_t i = 0; i < cluster->member_count; i++) {
         if ((owners.members & bit(i)) != 0) {
-            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", cluster->members[i].spec->name);
+            buf_printf(&text, "%s%s", text_comma(text.len), cluster->members[i].spec->name);
         }
     }
     buf_add_str(&text, !owners.clients ? "" : text.len > 0 ? ", clients" : "clients");
@@ -103,9 +104,10 @@ static bool tell(struct cluster *cluster, struct tls_party *party, const char *n
                                ? "new certificate is accepted; those before the expiry are not"
                                : "certificate is accepted again";
     const char *text = refusers.members == 0 && !refusers.clients ? accepted
-                       : party->expired ? "certificate has expired: no new connections"
-                                        : journal_text(journal, "certificate is not trusted by %s",
-                                                       names_of(cluster, refusers));
+                       : party->expired
+                           ? "certificate has expired: no new connections"
+                           : text_printf(journal->mem, "certificate is not trusted by %s",
+                                         names_of(cluster, refusers));
     if (others.members != 0 || others.clients) {
         journal_add_row(journal, ROW_PLAIN, name, text);
     }

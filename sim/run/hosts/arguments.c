@@ -41,9 +41,8 @@ void vars_set(struct mem *mem, struct words *vars, const char *assignment)
 
 void vars_put(struct mem *mem, struct words *vars, const char *name, const char *value)
 {
-    struct buf text = {.mem = mem};
-    buf_printf(&text, "%s=%s", name, value);
-    vars_set(mem, vars, buf_cstr(&text));
+    const char *text = text_printf(mem, "%s=%s", name, value);
+    vars_set(mem, vars, text);
 }
 
 void vars_copy(struct mem *mem, struct words *vars, const char *const *from, const char *names)
@@ -126,12 +125,6 @@ bool word_is_in(const char *word, const char *list)
         }
     }
     return false;
-}
-
-bool word_ends_with(const char *word, const char *suffix)
-{
-    return strlen(word) >= strlen(suffix) &&
-           strcmp(word + strlen(word) - strlen(suffix), suffix) == 0;
 }
 
 static int by_name(const void *a, const void *b)

@@ -1,5 +1,6 @@
 /* Puts the files of TLS at the paths that the user's machines have them at. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "cluster/tls.h"
 #include "impl.h"
 
@@ -12,7 +13,7 @@ static void add_file(struct host *host, size_t first, const char *path, const ch
         struct installed_file *file = &host->files.list.items[i];
         if (strcmp(file->path, path) == 0) {
             if (strstr(file->text, text) == NULL) {
-                file->text = journal_text(host->journal, "%s%s", file->text, text);
+                file->text = text_printf(host->journal->mem, "%s%s", file->text, text);
             }
             return;
         }
@@ -30,8 +31,8 @@ static void add_files(struct host *host, size_t first, const struct text_list *p
         if (*path == '/') {
             add_file(host, first, path, text);
         } else if (host->member == NULL) {
-            add_file(host, first, journal_text(host->journal, INSTALLED_WORKING_DIR "/%s", path),
-                     text);
+            add_file(host, first,
+                     text_printf(host->journal->mem, INSTALLED_WORKING_DIR "/%s", path), text);
         }
     }
 }

@@ -40,8 +40,8 @@ static void add_name(struct host *host, struct words *names, struct slice text)
 
 static const char *advice(struct journal *journal, const char *name)
 {
-    return journal_text(
-        journal,
+    return text_printf(
+        journal->mem,
         "Quorate does not support downloads, and %s is no machine of the scenario\nput the file "
         "into your working directory, and use the URL file://" INSTALLED_WORKING_DIR
         "/FILE with curl or get_url, or copy it with scp",
@@ -136,7 +136,7 @@ static void on_task(void *data, struct slice fields)
         host->hosts->missed_package = journal_shared(host->journal, fields);
     } else if (slice_eq_str(kind, "latest") && !host->hosts->spec.is_unconfigured) {
         host->hosts->missed_package =
-            journal_text(host->journal, "the latest %s", journal_shared(host->journal, fields));
+            text_printf(host->journal->mem, "the latest %s", journal_shared(host->journal, fields));
     }
 }
 
@@ -154,10 +154,10 @@ const char *hosts_missed_download(const struct hosts *hosts)
         return NULL;
     }
     if (hosts->missed_package != NULL) {
-        return journal_text(journal,
-                            "Quorate does not support the download of %s\ncopy its file to the "
-                            "server, and install it with `apt: {deb: FILE.deb}`",
-                            hosts->missed_package);
+        return text_printf(journal->mem,
+                           "Quorate does not support the download of %s\ncopy its file to the "
+                           "server, and install it with `apt: {deb: FILE.deb}`",
+                           hosts->missed_package);
     }
     /* With a proxy, the missed host is not that of the URL. */
     ARRAY_EACH (name, hosts->download_hosts) {

@@ -1,4 +1,5 @@
 /* Sees each use of a path on a machine before it happens. */
+#include "base/text.h"
 #include "unit.h"
 
 #define MANIFESTS  "/etc/kubernetes/manifests"
@@ -12,10 +13,10 @@ static void check_manifest(const struct host *host, const struct file_access *ac
     const bool uses_content = access->kind != ACCESS_LOOK && access->kind != ACCESS_REMOVE;
     const bool moves_all = access->kind == ACCESS_RENAME && strcmp(access->path, MANIFESTS) == 0;
     const char *text =
-        journal_text(host->journal,
-                     "Quorate does not support static pods, as in %s: the machines have no "
-                     "kubelet, and etcd runs as a systemd unit or a plain process",
-                     access->path);
+        text_printf(host->journal->mem,
+                    "Quorate does not support static pods, as in %s: the machines have no "
+                    "kubelet, and etcd runs as a systemd unit or a plain process",
+                    access->path);
     if ((is_of_etcd && uses_content) || moves_all || strchr(access->path, '*') != NULL) {
         host_refuse(host, text);
     } else {

@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "cluster/scripts.h"
 #include "target/target.h"
 #include "unit.h"
@@ -24,7 +25,7 @@ struct installed_file *files_add(struct host *host, const char *path, enum insta
 static void add_in(struct host *host, const char *directory, const char *name,
                    enum installed_kind kind, const char *text)
 {
-    files_add(host, journal_text(host->journal, "%s/%s", directory, name), kind, text);
+    files_add(host, text_printf(host->journal->mem, "%s/%s", directory, name), kind, text);
 }
 
 void files_add_program(struct host *host, const char *name, enum installed_kind kind,
@@ -52,7 +53,7 @@ static const char *bin_dir_of(const struct host *host)
 /* A real machine has the binary only once, so an upgrade of that file counts for all its names. */
 static void add_binary(struct host *host, const char *name, const char *real)
 {
-    const char *own = journal_text(host->journal, "%s/%s", bin_dir_of(host), name);
+    const char *own = text_printf(host->journal->mem, "%s/%s", bin_dir_of(host), name);
     const size_t first = host->files.list.count;
     if (real == NULL) {
         return;
@@ -68,14 +69,14 @@ void files_note_binary(struct host *host, const struct member_launch *launch)
 {
     static const char *const usual[] = {"/usr/local/bin", "/usr/bin"};
     for (size_t i = 0; i < COUNT(usual) && launch->other_binary == NULL; i++) {
-        const char *path = journal_text(host->journal, "%s/etcd", usual[i]);
+        const char *path = text_printf(host->journal->mem, "%s/etcd", usual[i]);
         if (strcmp(usual[i], bin_dir_of(host)) != 0 &&
             machine_disk_inode(host->machine, path + 1) != 0) {
             journal_add_caveat(host->journal, CAVEAT_UNTESTED,
-                               journal_text(host->journal,
-                                            "the runbook has written %s, but members ran the old "
-                                            "%s; if your unit runs the former, use --bin-dir %s",
-                                            path, launch->path, usual[i]),
+                               text_printf(host->journal->mem,
+                                           "the runbook has written %s, but members ran the old "
+                                           "%s; if your unit runs the former, use --bin-dir %s",
+                                           path, launch->path, usual[i]),
                                1);
         }
     }
@@ -110,8 +111,8 @@ static struct flag_list settings_of(const struct host *host)
         if (strcmp(var->name, "ETCD_LISTEN_CLIENT_URLS") == 0 &&
             strstr(var->value, "//127.0.0.1:") == NULL &&
             strstr(var->value, "//0.0.0.0:") == NULL) {
-            var->value = journal_text(host->journal, "%s,%s://127.0.0.1:%d", var->value,
-                                      has_tls ? "https" : "http", m->spec->client_port);
+            var->value = text_printf(host->journal->mem, "%s,%s://127.0.0.1:%d", var->value,
+                                     has_tls ? "https" : "http", m->spec->client_port);
         }
     }
     return vars;
@@ -174,41 +175,42 @@ static void add_settings(struct host *host)
         files_add(host, spec->etcd_config, INSTALLED_TEXT, text)->is_on_disk = true;
     } else if (spec->provisioned) {
         files_add(host,
-                  journal_text(host->journal, "/etc/systemd/system/%s.d/host.conf", spec->unit),
+                  text_printf(host->journal->mem, "/etc/systemd/system/%s.d/host.conf", spec->unit),
                   INSTALLED_TEXT,
-                  journal_text(host->journal, "[Service]\n%s",
-                               as_lines(host, &vars, OWN_VARIABLES, "Environment=")));
+                  text_printf(host->journal->mem, "[Service]\n%s",
+                              as_lines(host, &vars, OWN_VARIABLES, "Environment=")));
     }
 }
 
 static const char *unit_text(struct host *host)
 {
     const struct hosts_spec *spec = &host->hosts->spec;
-    const char *config = spec->etcd_config != NULL
-                             ? journal_text(host->journal, " --config-file %s", spec->etcd_config)
-                             : "";
-    return journal_text(host->journal,
-                        "[Unit]\n"
-                        "Description=etcd - highly-available key value store\n"
-                        "After=network.target\n"
-                        "Wants=network-online.target\n"
-                        "\n"
-                        "[Service]\n"
-                        "Environment=DAEMON_ARGS=\n"
-                        "Environment=ETCD_NAME=%%H\n"
-                        "Environment=ETCD_DATA_DIR=%s\n"
-                        "EnvironmentFile=-%s\n"
-                        "Type=notify\n"
-                        "User=%s\n"
-                        "PermissionsStartOnly=true\n"
-                        "ExecStart=%s/etcd%s $DAEMON_ARGS\n"
-                        "Restart=on-abnormal\n"
-                        "LimitNOFILE=65536\n"
-                        "\n"
-                        "[Install]\n"
-                        "WantedBy=multi-user.target\n"
-                        "Alias=etcd2.service\n",
-                        spec->data_dir, spec->env_file, spec->user, bin_dir_of(host), config);
+    const char *config =
+        spec->etcd_config != NULL
+            ? text_printf(host->journal->mem, " --config-file %s", spec->etcd_config)
+            : "";
+    return text_printf(host->journal->mem,
+                       "[Unit]\n"
+                       "Description=etcd - highly-available key value store\n"
+                       "After=network.target\n"
+                       "Wants=network-online.target\n"
+                       "\n"
+                       "[Service]\n"
+                       "Environment=DAEMON_ARGS=\n"
+                       "Environment=ETCD_NAME=%%H\n"
+                       "Environment=ETCD_DATA_DIR=%s\n"
+                       "EnvironmentFile=-%s\n"
+                       "Type=notify\n"
+                       "User=%s\n"
+                       "PermissionsStartOnly=true\n"
+                       "ExecStart=%s/etcd%s $DAEMON_ARGS\n"
+                       "Restart=on-abnormal\n"
+                       "LimitNOFILE=65536\n"
+                       "\n"
+                       "[Install]\n"
+                       "WantedBy=multi-user.target\n"
+                       "Alias=etcd2.service\n",
+                       spec->data_dir, spec->env_file, spec->user, bin_dir_of(host), config);
 }
 
 /* Without this file, Ansible's facts have no addresses. As for netlink, the hardware address ends
@@ -280,7 +282,7 @@ void files_install_base(struct host *host)
     host->files.starts_as_init = host->member != NULL || host->files.is_container;
     add_hardware_address(host);
     files_add(host, "/etc/hostname", INSTALLED_TEXT,
-              journal_text(host->journal, "%s\n", host->machine->name));
+              text_printf(host->journal->mem, "%s\n", host->machine->name));
 }
 
 void files_install(struct host *host)

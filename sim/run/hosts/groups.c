@@ -42,11 +42,11 @@ uint32_t groups_find(struct host *host, struct agent *agent, const char *name)
     }
     buf_fini(&text);
     if (!is_found) {
-        host_refuse(host, journal_text(host->journal,
-                                       "a process cannot start in the group %s: the machine has no "
-                                       "such group\nif your machines have it, let the script run "
-                                       "`groupadd -f %s` first",
-                                       name, name));
+        host_refuse(host, text_printf(host->journal->mem,
+                                      "a process cannot start in the group %s: the machine has no "
+                                      "such group\nif your machines have it, let the script run "
+                                      "`groupadd -f %s` first",
+                                      name, name));
     }
     return group.id;
 }

@@ -1,5 +1,6 @@
 /* Boots the members' machines, and ties each member to the unit or command that has started it. */
 #include "base/each.h"
+#include "base/text.h"
 #include "operator/runbook.h"
 #include "timeline/stand_in.h"
 #include "unit.h"
@@ -32,8 +33,9 @@ static struct agent_command command_of(struct host *host, const struct member_la
     }
     words_add(host->mem, &vars, "HOME=" LOGIN_HOME);
     for (size_t i = 0; i < launch->var_count; i++) {
-        vars_set(host->mem, &vars,
-                 journal_text(host->journal, "%s=%s", launch->vars[i].name, launch->vars[i].value));
+        vars_set(
+            host->mem, &vars,
+            text_printf(host->journal->mem, "%s=%s", launch->vars[i].name, launch->vars[i].value));
     }
     return (struct agent_command){args.items, vars.items, launch->directory, launch->user};
 }
@@ -153,7 +155,7 @@ static void finish_boot(struct host *host, struct agent *init)
     words_add_all(host->mem, &host->login_vars, init->command.vars);
     vars_set(host->mem, &host->login_vars, "USER=root");
     vars_set(host->mem, &host->login_vars, "LOGNAME=root");
-    vars_set(host->mem, &host->login_vars, journal_text(host->journal, "SHELL=%s", shell));
+    vars_set(host->mem, &host->login_vars, text_printf(host->journal->mem, "SHELL=%s", shell));
     agent_serve(init, &(struct agent_command){(const char *[]){SSHD_PATH, NULL},
                                               host->login_vars.items, LOGIN_HOME, 0});
     if (host->is_wanted) {
@@ -228,7 +230,7 @@ static struct host *host_new(struct hosts *hosts, struct machine *machine, struc
 
 static const char *with_suffix(struct journal *journal, const char *unit)
 {
-    return strstr(unit, SUFFIX) != NULL ? unit : journal_text(journal, "%s" SUFFIX, unit);
+    return strstr(unit, SUFFIX) != NULL ? unit : text_printf(journal->mem, "%s" SUFFIX, unit);
 }
 
 static struct hosts_spec with_defaults(struct journal *journal, struct hosts_spec spec)
@@ -256,7 +258,7 @@ struct hosts *hosts_new(struct timeline *t)
             continue;
         }
         struct host *host = host_new(hosts, m->host, m);
-        host->task = task_new(m->host, journal_text(t->journal, "%s host", m->spec->name));
+        host->task = task_new(m->host, text_printf(t->journal->mem, "%s host", m->spec->name));
         struct instance_view *view = mem_zalloc(t->mem, 1, sizeof(*view));
         view->name = host->task->name;
         *ARRAY_PUSH(t->mem, t->journal->pod_commands) = view;

@@ -105,7 +105,6 @@ const char *words_join(struct mem *mem, const char *const *list);
 bool words_have(const struct words *words, const char *word);
 /* Sorts the words, and removes repetitions. */
 void words_sort(struct words *words);
-bool word_ends_with(const char *word, const char *suffix);
 /* Returns the word as a shell has to get it. */
 const char *word_quoted(struct mem *mem, const char *word);
 /* True if the word is one of those between the blanks of the list. One there that ends in `*`

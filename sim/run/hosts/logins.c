@@ -74,9 +74,9 @@ void login_exec_shell(struct program *p, const char *shell, bool reads_profile,
                       struct agent_command command)
 {
     struct words args = {0};
-    words_add(
-        p->host->mem, &args,
-        journal_text(p->host->journal, "%s%s", reads_profile ? "-" : "", path_last_name(shell)));
+    words_add(p->host->mem, &args,
+              text_printf(p->host->journal->mem, "%s%s", reads_profile ? "-" : "",
+                          path_last_name(shell)));
     words_add_all(p->host->mem, &args, command.args);
     command.args = args.items;
     if (agent_find_file(p->agent, command.directory, false, NULL) < 0) {

@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 const char *path_last_name(const char *path)
@@ -31,7 +32,7 @@ const char *files_find_program(struct host *host, struct agent *agent, const cha
     for (struct slice rest = slice_str(search_path != NULL ? search_path : SYSTEM_PATH);
          rest.len > 0;) {
         const char *directory = journal_shared(host->journal, slice_cut(&rest, ':'));
-        const char *path = journal_text(host->journal, "%s/%s", directory, name);
+        const char *path = text_printf(host->journal->mem, "%s/%s", directory, name);
         if (is_program(agent, path)) {
             return path;
         }
@@ -63,14 +64,13 @@ static void add_name(void *data, const char *name, bool is_durable)
 {
     const struct listing *listing = data;
     struct host *host = listing->host;
-    struct buf path = {.mem = host->mem};
     (void)is_durable;
     name = journal_shared(host->journal, slice_of(name, strcspn(name, "/")));
-    buf_printf(&path, "%s/%s", listing->directory, name);
-    if (files_have(host, buf_cstr(&path), true)) {
+    char *path = text_printf(host->mem, "%s/%s", listing->directory, name);
+    if (files_have(host, path, true)) {
         words_add(host->mem, listing->names, name);
     }
-    buf_fini(&path);
+    mem_free(host->mem, path);
 }
 
 void files_list(struct host *host, const char *directory, struct words *names)

@@ -2,6 +2,7 @@
  * run is undecided if a program has looked for one, unless the runbook then makes it. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/runbook.h"
 
@@ -44,10 +45,10 @@ static void on_due(struct engine_event *event)
         engine_set(journal->engine, event, journal_now(journal) + LOOK_NS);
         return;
     }
-    host_refuse(missing->host, journal_text(journal,
-                                            "there is no %s\nuse --tls, and name the path with "
-                                            "--ca-file, --cert-file, --key-file or --ca-key-file",
-                                            missing->path));
+    host_refuse(missing->host, text_printf(journal->mem,
+                                           "there is no %s\nuse --tls, and name the path with "
+                                           "--ca-file, --cert-file, --key-file or --ca-key-file",
+                                           missing->path));
 }
 
 static bool is_new_certificate(const struct host *host, const char *path)

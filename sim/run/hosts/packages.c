@@ -48,8 +48,8 @@ void packages_install(struct host *host)
         files_add(host, directories[i], INSTALLED_DIRECTORY, NULL);
     }
     for (size_t i = 0; i < COUNT(programs); i++) {
-        files_add(host, journal_text(host->journal, REAL_PROGRAMS "/%s", programs[i]),
-                  INSTALLED_BINARY, journal_text(host->journal, "/usr/bin/%s", programs[i]));
+        files_add(host, text_printf(host->journal->mem, REAL_PROGRAMS "/%s", programs[i]),
+                  INSTALLED_BINARY, text_printf(host->journal->mem, "/usr/bin/%s", programs[i]));
     }
     files_add(host, DATABASE "/info/format", INSTALLED_TEXT, "1\n");
     files_add(host, DATABASE "/triggers/Unincorp", INSTALLED_TEXT, "");
@@ -126,7 +126,7 @@ static const char *status_text(struct journal *journal)
 {
     const char *title = journal->options.target->version;
     const char *upstream = title + strcspn(title, "0123456789");
-    const char *version = journal_text(journal, "%s-1", upstream);
+    const char *version = text_printf(journal->mem, "%s-1", upstream);
     struct buf real = {.mem = journal->mem};
     struct buf out = {.mem = journal->mem};
     struct words names = {0};
@@ -137,8 +137,8 @@ static const char *status_text(struct journal *journal)
         const char *state = field_of(journal, record, "Status");
         if (word_is_in(name, ETCD_PACKAGES)) {
             const char *own = field_of(journal, record, "Version");
-            version = word_is_in(own, journal_text(journal, "%s-*", upstream)) ? own : version;
-        } else if (word_ends_with(state, " installed") || word_ends_with(state, " unpacked")) {
+            version = word_is_in(own, text_printf(journal->mem, "%s-*", upstream)) ? own : version;
+        } else if (text_ends_with(state, " installed") || text_ends_with(state, " unpacked")) {
             copy_record(journal, record, &out);
             words_add(journal->mem, &names, name);
         }
@@ -195,11 +195,11 @@ void packages_note_access(struct host *host, struct file_access *access)
     }
     install_status(host);
     access->used_real_path = DATABASE "/status";
-    if (access->kind == ACCESS_READ && word_ends_with(access->path, ".list")) {
+    if (access->kind == ACCESS_READ && text_ends_with(access->path, ".list")) {
         install_list(host, access->path);
     }
     host->is_package_wanted |=
-        access->kind == ACCESS_RENAME && word_ends_with(access->path, "/etcd-server.list");
+        access->kind == ACCESS_RENAME && text_ends_with(access->path, "/etcd-server.list");
 }
 
 /* The programs ----------------------------------------------------------------------------------*/
@@ -228,7 +228,7 @@ static bool is_installed(struct program *p, const char *wanted)
 /* Returns false if the real machine lacks the program, or an image hides its libraries. */
 static bool exec_real(struct program *p)
 {
-    const char *path = journal_text(p->host->journal, REAL_PROGRAMS "/%s", p->name);
+    const char *path = text_printf(p->host->journal->mem, REAL_PROGRAMS "/%s", p->name);
     const bool has_image =
         p->host->member == NULL && p->host->journal->options.apps.image_count > 0;
     if (has_image || files_find_program(p->host, p->agent, path, NULL) == NULL) {
@@ -254,12 +254,12 @@ static bool check_packages(struct program *p, const char *const *packages, bool 
         has_all = false;
         if (word_is_in(name, ETCD_PACKAGES)) {
             program_refuse(p, "the download of %s" LACK_PACKAGE_ADVICE, *packages);
-        } else if (!word_ends_with(*packages, ".deb")) {
+        } else if (!text_ends_with(*packages, ".deb")) {
             machine_note_lack(
                 p->host->machine,
-                journal_text(journal,
-                             "Quorate does not support the download of %s" LACK_PACKAGE_ADVICE,
-                             *packages));
+                text_printf(journal->mem,
+                            "Quorate does not support the download of %s" LACK_PACKAGE_ADVICE,
+                            *packages));
         }
     }
     return has_all;

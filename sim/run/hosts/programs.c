@@ -185,5 +185,5 @@ const char *program_path(const struct program *p, const char *path)
 {
     return *path == '/'
                ? path
-               : journal_text(p->host->journal, "%s/%s", p->agent->command.directory, path);
+               : text_printf(p->host->journal->mem, "%s/%s", p->agent->command.directory, path);
 }

@@ -78,16 +78,16 @@ static void add_end(struct copying *c, struct place place, const char *options)
     ARRAY_EACH (word, c->login.options) {
         buf_printf(&c->script, " %s", word_quoted(journal->mem, *word));
     }
-    const char *line = journal_text(journal, "scp %s%s %s", options,
-                                    place.path[0] == '-' ? " --" : "", place.path);
+    const char *line = text_printf(journal->mem, "scp %s%s %s", options,
+                                   place.path[0] == '-' ? " --" : "", place.path);
     buf_printf(&c->script, " %s %s", word_quoted(journal->mem, place.host),
                word_quoted(journal->mem, line));
 }
 
 static const char *receiver_options(const struct copying *c)
 {
-    return journal_text(c->p->host->journal, "%s%s-t", c->preserves ? "-p " : "",
-                        c->needs_directory ? "-d " : "");
+    return text_printf(c->p->host->journal->mem, "%s%s-t", c->preserves ? "-p " : "",
+                       c->needs_directory ? "-d " : "");
 }
 
 /* Appends a command that sets `e` if the copy fails. */
@@ -98,7 +98,7 @@ static void add_copy(struct copying *c, struct place from, struct place to)
         buf_add_str(&c->script, "a=$(mktemp -p /tmp); ");
         add_end(c, from, c->is_recursive ? "-r -f" : "-f");
         buf_add_str(&c->script, " </dev/null >$a || e=$?; [ ! -s $a ] || ");
-        add_end(c, to, journal_text(journal, "-r %s", receiver_options(c)));
+        add_end(c, to, text_printf(journal->mem, "-r %s", receiver_options(c)));
         buf_add_str(&c->script, " <$a || e=$?; rm $a\n");
         return;
     }
@@ -110,7 +110,7 @@ static void add_copy(struct copying *c, struct place from, struct place to)
                "elif [ ! -r \"$f\" ]; then echo \"scp: $f: Permission denied\" >&2; e=1\n"
                "else { stat -Lc '%%a %%Y' -- \"$f\" && exec cat <\"$f\"; } | ",
                word_quoted(journal->mem, from.path));
-    add_end(c, to, journal_text(journal, "--name=%s %s", name, receiver_options(c)));
+    add_end(c, to, text_printf(journal->mem, "--name=%s %s", name, receiver_options(c)));
     buf_add_str(&c->script, "; fi || e=$?\n");
 }
 
@@ -126,8 +126,8 @@ static void run_script(struct program *p, const char *script, const char *first,
 
 static void run_copies(struct copying *c)
 {
-    program_exec_script(c->p,
-                        journal_text(c->p->host->journal, "e=0\n%sexit $e", buf_cstr(&c->script)));
+    program_exec_script(
+        c->p, text_printf(c->p->host->journal->mem, "e=0\n%sexit $e", buf_cstr(&c->script)));
     buf_fini(&c->script);
 }
 
@@ -236,7 +236,8 @@ void run_sftp(struct program *p)
     b->program = *p;
     b->copying.p = &b->program;
     b->copying.script.mem = host->mem;
-    b->host = place_of(host->journal, journal_text(host->journal, "%s:", operands.items[0])).host;
+    b->host =
+        place_of(host->journal, text_printf(host->journal->mem, "%s:", operands.items[0])).host;
     if (strcmp(file, "-") == 0) {
         p->agent->heard = on_batch_event;
         p->agent->data = b;

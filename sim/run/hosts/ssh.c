@@ -171,9 +171,9 @@ void run_ssh_add(struct program *p)
         if (!option_is(p, "-t -q -k -c -d -D -l")) {
             program_refuse_option(p);
         } else if (option_is(p, "-l")) {
-            agent_print(
-                p->agent, ENV_STDOUT,
-                slice_str(journal_text(p->host->journal, "256 SHA256:%043d root (ED25519)\n", 0)));
+            agent_print(p->agent, ENV_STDOUT,
+                        slice_str(text_printf(p->host->journal->mem,
+                                              "256 SHA256:%043d root (ED25519)\n", 0)));
         }
     }
     agent_exit(p->agent, 0);
@@ -269,17 +269,17 @@ static const char *find_pinged(struct program *p, const char *name, bool *respon
         return other != NULL ? other->address : NULL;
     }
     const char *address = agent_resolve(p->agent, name, &n)
-                              ? journal_text(host->journal, "%u.%u.%u.%u", n >> 24, n >> 16 & 0xff,
-                                             n >> 8 & 0xff, n & 0xff)
+                              ? text_printf(host->journal->mem, "%u.%u.%u.%u", n >> 24,
+                                            n >> 16 & 0xff, n >> 8 & 0xff, n & 0xff)
                               : NULL;
     const size_t member = cluster_member_at(cluster, address != NULL ? address : name);
     const bool is_loopback = n >> 24 == 127;
     if (member == SIZE_MAX && !is_loopback) {
         machine_note_lack(
             host->machine,
-            journal_text(host->journal,
-                         "a container has pinged %s, but only members respond in the simulator",
-                         name));
+            text_printf(host->journal->mem,
+                        "a container has pinged %s, but only members respond in the simulator",
+                        name));
     }
     if (address == NULL) {
         program_fail(p, 2, "ping: %s: Name or service not known", name);
@@ -314,8 +314,8 @@ void run_ping(struct program *p)
         sent = MAX(1, (int)(seconds / ping.interval));
     }
     const int received = responds ? sent : 0;
-    const char *script = journal_text(
-        p->host->journal,
+    const char *script = text_printf(
+        p->host->journal->mem,
         "echo \"PING $0 ($1) 56(84) bytes of data.\"; i=0; while [ $((i += 1)) -le %d ]; do\n"
         "echo \"64 bytes from $1: icmp_seq=$i ttl=64 time=0.500 ms\"; done; sleep %llde-3\n"
         "echo; echo \"--- $0 ping statistics ---\"\n"

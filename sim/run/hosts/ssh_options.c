@@ -103,7 +103,7 @@ void login_read_config(struct program *p, struct login *login, const char *host)
     bool applies = true;
     if (path == NULL) {
         (void)agent_read_file(
-            p->agent, journal_text(journal, "%s/.ssh/config", home != NULL ? home : ""), &text);
+            p->agent, text_printf(journal->mem, "%s/.ssh/config", home != NULL ? home : ""), &text);
         buf_add_str(&text, "\nHost *\nSendEnv LANG LC_*\n"); /* of Debian's /etc/ssh/ssh_config */
     } else if (!word_is_in(path, "none /dev/null") &&
                agent_read_file(p->agent, program_path(p, path), &text) != 0) {

@@ -95,7 +95,7 @@ static struct words sudo_vars(struct program *p, struct sudo *s, struct account 
 {
     struct mem *mem = p->host->mem;
     const struct account caller = users_caller(p);
-    const char *caller_id = journal_text(p->host->journal, "%u", caller.id);
+    const char *caller_id = text_printf(p->host->journal->mem, "%u", caller.id);
     struct words vars = login_vars(p, account);
     vars_put(mem, &vars, "TERM", "unknown");
     for (const char *const *var = p->agent->command.vars; s->keeps_all && *var != NULL; var++) {

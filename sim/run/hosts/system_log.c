@@ -134,8 +134,8 @@ static int64_t read_timestamp(struct program *p)
     const int64_t now_ns = journal_now(host->journal);
     const char *text = strcmp(p->value, "now") == 0 ? "-0" : p->value;
     int64_t number = 0;
-    if (word_ends_with(text, " ago")) {
-        text = journal_text(host->journal, "-%.*s", (int)(strlen(text) - strlen(" ago")), text);
+    if (text_ends_with(text, " ago")) {
+        text = text_printf(host->journal->mem, "-%.*s", (int)(strlen(text) - strlen(" ago")), text);
     }
     if (word_is_in(text, "-* +*") && time_span_read(text + 1, &number) && number != INT64_MAX) {
         return *text == '-' ? now_ns - number : now_ns + number;
@@ -279,7 +279,7 @@ static int priority_of(struct journal *journal, const char *text)
         "local2", "local3",    "local4", "local5", "local6",        "local7"};
     static const char *const levels[] = {"0 emerg panic",  "1 alert",  "2 crit", "3 err error",
                                          "4 warning warn", "5 notice", "6 info", "7 debug"};
-    char *lower = mem_strdup(journal->mem, text, strlen(text));
+    char *lower = text_copy(journal->mem, text);
     for (char *c = lower; *c != '\0'; c++) {
         *c = (char)tolower((unsigned char)*c);
     }
@@ -308,14 +308,15 @@ void run_logger(struct program *p)
         source.identifier = option_is(p, "-t --tag") ? p->value : source.identifier;
         priority = option_is(p, "-p --priority") ? p->value : priority;
         if (option_is(p, "-i --id")) {
-            id = p->value != NULL ? journal_text(host->journal, "[%s]", p->value)
-                                  : journal_text(host->journal, "[%d]", source.process);
+            id = p->value != NULL ? text_printf(host->journal->mem, "[%s]", p->value)
+                                  : text_printf(host->journal->mem, "[%d]", source.process);
         } else if (!option_is(p, "-t --tag -p --priority -s --stderr")) {
             program_refuse_option(p);
         }
     }
     const int number = priority_of(host->journal, priority);
-    const char *message = journal_text(host->journal, "%s\n", words_join(host->mem, words.items));
+    const char *message =
+        text_printf(host->journal->mem, "%s\n", words_join(host->mem, words.items));
     if (number < 0) {
         program_fail(p, 1, "logger: unknown priority name: %s", priority);
     } else if (words.count == 0) {
@@ -333,8 +334,8 @@ void run_logger(struct program *p)
         system_log_add(host, source, slice_str(message));
         if (also_prints) {
             agent_print(p->agent, ENV_STDERR,
-                        slice_str(journal_text(
-                            host->journal, "<%d>%s %s%s: %s", number,
+                        slice_str(text_printf(
+                            host->journal->mem, "<%d>%s %s%s: %s", number,
                             system_log_date(host, "%b %e %H:%M:%S", journal_now(host->journal)),
                             source.identifier, id, message)));
         }

@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "operator/runbook.h"
 #include "systemctl.h"
 
@@ -26,7 +27,7 @@ static void complain(struct systemctl *c, int code, const char *text)
 static bool require_file(struct systemctl *c, const struct unit *u)
 {
     const char *package = u->host->hosts->spec.unit;
-    if (!word_ends_with(u->name, ".service")) {
+    if (!text_ends_with(u->name, ".service")) {
         program_refuse(c->p, "the unit %s, because the machines have only services", u->name);
     } else if (u->file.path == NULL && strcmp(u->name, package) != 0) {
         program_refuse(c->p,
@@ -35,8 +36,8 @@ static bool require_file(struct systemctl *c, const struct unit *u)
                        u->name);
     } else if (u->file.path == NULL) {
         complain(c, NOT_FOUND,
-                 journal_text(u->host->journal, "Failed to %s %s: Unit %s not found.\n", c->verb,
-                              u->name, u->name));
+                 text_printf(u->host->journal->mem, "Failed to %s %s: Unit %s not found.\n",
+                             c->verb, u->name, u->name));
     }
     return u->file.path != NULL && !c->p->has_ended;
 }
@@ -48,10 +49,10 @@ static bool warn_of_changes(struct systemctl *c, const struct unit *u)
     unit_file_read(u->host, u->name, &now);
     if (now.text != u->file.text) {
         complain(c, 0,
-                 journal_text(u->host->journal,
-                              "Warning: The unit file, source configuration file or drop-ins of %s "
-                              "changed on disk. Run 'systemctl daemon-reload' to reload units.\n",
-                              u->name));
+                 text_printf(u->host->journal->mem,
+                             "Warning: The unit file, source configuration file or drop-ins of %s "
+                             "changed on disk. Run 'systemctl daemon-reload' to reload units.\n",
+                             u->name));
     }
     return now.text != u->file.text;
 }
@@ -66,7 +67,7 @@ static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
     if (problem != NULL) {
         complain(
             c, 1,
-            journal_text(u->host->journal, "Failed to %s %s: %s\n", c->verb, u->name, problem));
+            text_printf(u->host->journal->mem, "Failed to %s %s: %s\n", c->verb, u->name, problem));
     } else {
         runbook_note_order(u->host->hosts->timeline, c->p->agent->task, c->p->agent->process);
         unit_add_job(u, job, true, c->is_blocking ? c->waiter : NULL);
@@ -115,11 +116,11 @@ static void do_try_restart(struct systemctl *c, struct unit *u)
     if (u->file.path == NULL && !u->is_other) { /* scripts use this verb for optional services */
         machine_note_lack(
             u->host->machine,
-            journal_text(journal, "the machines lack the unit %s; declare it with --other-units",
-                         u->name));
+            text_printf(journal->mem,
+                        "the machines lack the unit %s; declare it with --other-units", u->name));
         complain(c, NOT_FOUND,
-                 journal_text(journal, "Failed to %s %s: Unit %s not found.\n", c->verb, u->name,
-                              u->name));
+                 text_printf(journal->mem, "Failed to %s %s: Unit %s not found.\n", c->verb,
+                             u->name, u->name));
     } else if (u->phase != UNIT_DEAD) {
         do_restart(c, u);
     }
@@ -129,17 +130,18 @@ static void do_reload(struct systemctl *c, struct unit *u)
 {
     if (u->is_other) {
         if (u->phase == UNIT_DEAD) {
-            complain(c, 1,
-                     journal_text(u->host->journal, "%s is not active, cannot reload.\n", u->name));
+            complain(
+                c, 1,
+                text_printf(u->host->journal->mem, "%s is not active, cannot reload.\n", u->name));
         }
     } else if (unit_setting(&u->file, "ExecReload", NULL) != NULL) {
         program_refuse(c->p, "`ExecReload` in %s", u->name);
     } else if (require_file(c, u)) {
         complain(
             c, NOT_RUNNING,
-            journal_text(u->host->journal,
-                         "Failed to reload %s: Job type reload is not applicable for unit %s.\n",
-                         u->name, u->name));
+            text_printf(u->host->journal->mem,
+                        "Failed to reload %s: Job type reload is not applicable for unit %s.\n",
+                        u->name, u->name));
     }
 }
 
@@ -166,8 +168,8 @@ static void do_kill(struct systemctl *c, struct unit *u)
                    signals[i].number);
     } else if (strcmp(c->victims, "main") == 0 && !u->is_other) {
         complain(c, 1,
-                 journal_text(u->host->journal, "Failed to kill unit %s: No main process to kill\n",
-                              u->name));
+                 text_printf(u->host->journal->mem,
+                             "Failed to kill unit %s: No main process to kill\n", u->name));
     }
 }
 
@@ -188,9 +190,9 @@ static void do_test(struct systemctl *c, struct unit *u)
                    : unit_active_state(u);
     if (*state == '\0') {
         complain(c, 0,
-                 journal_text(u->host->journal,
-                              "Failed to get unit file state for %s: No such file or directory\n",
-                              u->name));
+                 text_printf(u->host->journal->mem,
+                             "Failed to get unit file state for %s: No such file or directory\n",
+                             u->name));
     } else if (!c->is_quiet) {
         buf_printf(&c->out, "%s\n", state);
     }
@@ -203,7 +205,7 @@ static void do_status(struct systemctl *c, struct unit *u)
 {
     if (u->file.path == NULL) {
         complain(c, NO_SUCH_UNIT,
-                 journal_text(u->host->journal, "Unit %s could not be found.\n", u->name));
+                 text_printf(u->host->journal->mem, "Unit %s could not be found.\n", u->name));
         return;
     }
     unit_add_status(u, c->lines, &c->out);
@@ -225,7 +227,7 @@ static void do_cat(struct systemctl *c, struct unit *u)
     unit_file_read(u->host, u->name, &now);
     buf_add_str(&c->out, now.text);
     if (now.path == NULL) {
-        complain(c, 1, journal_text(u->host->journal, "No files found for %s.\n", u->name));
+        complain(c, 1, text_printf(u->host->journal->mem, "No files found for %s.\n", u->name));
     }
 }
 
@@ -324,7 +326,7 @@ static bool run_for_all(struct systemctl *c)
         list_units(c);
     } else if (strcmp(c->verb, "is-system-running") == 0) {
         buf_add_str(&c->out,
-                    c->is_quiet ? "" : journal_text(host->journal, "%s\n", system_state(host)));
+                    c->is_quiet ? "" : text_printf(host->journal->mem, "%s\n", system_state(host)));
         c->waiter->code = strcmp(system_state(host), "running") == 0 ? 0 : 1;
     } else if (word_is_in(c->verb, LINK_VERBS) && c->operands.count > 1) {
         change_links(c);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/each.h"
+#include "base/text.h"
 
 static void on_timer(struct engine_event *event);
 
@@ -21,7 +22,7 @@ static bool is_other(const struct host *host, const char *name)
             return true;
         }
     }
-    return word_ends_with(name, ".target") && unit_is_of_system(name);
+    return text_ends_with(name, ".target") && unit_is_of_system(name);
 }
 
 struct unit *unit_named(struct host *host, const char *name)
@@ -52,7 +53,7 @@ void units_find_all(struct host *host)
 {
     const struct words names = unit_files_list(host, "");
     ARRAY_EACH (name, names) {
-        if (word_ends_with(*name, ".service")) {
+        if (text_ends_with(*name, ".service")) {
             (void)unit_named(host, *name);
         }
     }
@@ -110,10 +111,10 @@ static const char *start_error(const struct unit *u)
             " because the service did not take the steps required by its unit configuration",
         [RESULT_RESOURCES] = " because of unavailable resources or another system error",
         [RESULT_START_LIMIT] = " because start of the service was attempted too often"};
-    return journal_text(u->host->journal,
-                        "Job for %s failed%s.\nSee \"systemctl status %s\" and \"journalctl -xeu "
-                        "%s\" for details.\n",
-                        u->name, reasons[u->result], u->name, u->name);
+    return text_printf(u->host->journal->mem,
+                       "Job for %s failed%s.\nSee \"systemctl status %s\" and \"journalctl -xeu "
+                       "%s\" for details.\n",
+                       u->name, reasons[u->result], u->name, u->name);
 }
 
 /* Phases ----------------------------------------------------------------------------------------*/
@@ -193,7 +194,7 @@ static void begin_start(struct unit *u)
     u->is_loaded = true;
     u->is_kept_down = false;
     u->result = RESULT_SUCCESS;
-    u->invocation = journal_text(journal, "%s-%llu", u->name, (unsigned long long)++u->starts);
+    u->invocation = text_printf(journal->mem, "%s-%llu", u->name, (unsigned long long)++u->starts);
     if (++u->limit_count > u->file.limit_burst && u->file.limit_ns > 0 && u->file.limit_burst > 0) {
         fail(u, RESULT_START_LIMIT);
     }
@@ -226,8 +227,8 @@ static void fail_dependents(const struct unit *u)
         } else if (other->phase == UNIT_DEAD && other->job == JOB_START && u->job == JOB_START &&
                    unit_refers_to(other, "Requires BindsTo", u)) {
             u->host->member->view->kept_down |= is_of_member(other);
-            end_job(other, journal_text(u->host->journal, "A dependency job for %s failed.\n",
-                                        other->name));
+            end_job(other, text_printf(u->host->journal->mem, "A dependency job for %s failed.\n",
+                                       other->name));
         }
     }
 }
@@ -364,8 +365,9 @@ static void advance(const struct unit *changed)
 static bool may_start(struct unit *u)
 {
     if (u->file.unsupported != NULL) {
-        host_refuse(u->host, journal_text(u->host->journal, "Quorate does not support `%s` in %s",
-                                          u->file.unsupported, u->name));
+        host_refuse(u->host,
+                    text_printf(u->host->journal->mem, "Quorate does not support `%s` in %s",
+                                u->file.unsupported, u->name));
         return false;
     }
     if (unit_start_problem(u) != NULL) {
@@ -389,7 +391,7 @@ void unit_add_job(struct unit *u, enum unit_job job, bool is_commanded, struct u
         return;
     }
     if (u->job != JOB_NONE && (u->job == JOB_STOP) != (job == JOB_STOP)) {
-        end_job(u, journal_text(u->host->journal, "Job for %s canceled.\n", u->name));
+        end_job(u, text_printf(u->host->journal->mem, "Job for %s canceled.\n", u->name));
     }
     if (job != JOB_START || u->phase > UNIT_START_POST) {
         u->is_commanded = is_commanded;

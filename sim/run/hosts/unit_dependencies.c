@@ -1,5 +1,6 @@
 /* How the job of one service affects others (systemd.unit(5)). */
 #include "base/each.h"
+#include "base/text.h"
 #include "unit.h"
 
 /* A Debian server has these, so a unit may require them although they have no file here. */
@@ -56,16 +57,16 @@ const char *unit_start_problem(struct unit *u)
             continue;
         }
         if (other != u && !other->is_other &&
-            (other->file.path == NULL || !word_ends_with(*name, ".service"))) {
+            (other->file.path == NULL || !text_ends_with(*name, ".service"))) {
             host_refuse(
                 u->host,
-                journal_text(journal,
-                             "%s requires %s, which the machine lacks, so it would not start\nif "
-                             "your machines have that unit, pass --other-units %s",
-                             u->name, *name, *name));
+                text_printf(journal->mem,
+                            "%s requires %s, which the machine lacks, so it would not start\nif "
+                            "your machines have that unit, pass --other-units %s",
+                            u->name, *name, *name));
         }
         if (load_problem(other) != NULL) {
-            return journal_text(journal, "Unit %s %s.", *name, load_problem(other));
+            return text_printf(journal->mem, "Unit %s %s.", *name, load_problem(other));
         }
     }
     return NULL;

@@ -77,7 +77,7 @@ static bool read_file(struct reading *r, const char *path)
         struct slice value = line;
         if (slice_starts_with(line, "[")) {
             section = journal_shared(journal, line);
-            r->file->is_bad |= !word_ends_with(section, "]");
+            r->file->is_bad |= !text_ends_with(section, "]");
         } else if (slice_find(line, '=') > 0) {
             const char *key = journal_shared(journal, text_trim(slice_cut(&value, '=')));
             if (!unit_key_read(journal, r->file, section, key,
@@ -96,7 +96,7 @@ static bool read_file(struct reading *r, const char *path)
 static const char *read_first(struct reading *r, const char *name)
 {
     for (const char *const *directory = unit_directories; *directory != NULL; directory++) {
-        const char *path = journal_text(r->host->journal, "%s/%s", *directory, name);
+        const char *path = text_printf(r->host->journal->mem, "%s/%s", *directory, name);
         if (read_file(r, path)) {
             return path;
         }
@@ -108,7 +108,7 @@ struct words unit_files_list(struct host *host, const char *below)
 {
     struct words names = {0};
     for (const char *const *directory = unit_directories; *directory != NULL; directory++) {
-        files_list(host, journal_text(host->journal, "%s%s", *directory, below), &names);
+        files_list(host, text_printf(host->journal->mem, "%s%s", *directory, below), &names);
     }
     return names;
 }
@@ -116,10 +116,11 @@ struct words unit_files_list(struct host *host, const char *below)
 static void read_drop_ins(struct reading *r)
 {
     struct journal *journal = r->host->journal;
-    const struct words names = unit_files_list(r->host, journal_text(journal, "/%s.d", r->name));
+    const struct words names =
+        unit_files_list(r->host, text_printf(journal->mem, "/%s.d", r->name));
     ARRAY_EACH (name, names) {
-        if (word_ends_with(*name, ".conf")) {
-            (void)read_first(r, journal_text(journal, "%s.d/%s", r->name, *name));
+        if (text_ends_with(*name, ".conf")) {
+            (void)read_first(r, text_printf(journal->mem, "%s.d/%s", r->name, *name));
         }
     }
 }
@@ -129,7 +130,7 @@ static void read_links(struct reading *r, const char *suffix, const char *key)
 {
     struct journal *journal = r->host->journal;
     const struct words names =
-        unit_files_list(r->host, journal_text(journal, "/%s%s", r->name, suffix));
+        unit_files_list(r->host, text_printf(journal->mem, "/%s%s", r->name, suffix));
     ARRAY_EACH (name, names) {
         (void)unit_key_read(journal, r->file, "[Unit]", key, *name);
     }

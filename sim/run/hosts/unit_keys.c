@@ -6,6 +6,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "unit.h"
 
 #define UNIT        "[Unit]"
@@ -259,12 +260,12 @@ static void store(struct journal *journal, struct unit_file *file, const struct 
     if (key->kind == KEY_FILTER && *value == '~') {
         struct words words = {0};
         (void)words_add_split(journal->mem, slice_str(value + 1), &words);
-        value = journal_text(
-            journal, "~%s",
+        value = text_printf(
+            journal->mem, "~%s",
             scenario_replace(journal->mem, words_join(journal->mem, words.items), " ", " ~"));
     }
     if (is_list && before != NULL && *value != '\0') {
-        value = journal_text(journal, "%s %s", before, value);
+        value = text_printf(journal->mem, "%s %s", before, value);
     } else if (strcmp(name, "CapabilityBoundingSet") == 0 && *value == '\0') {
         value = "none";
     } else if (strcmp(name, "TimeoutSec") == 0) {
@@ -306,7 +307,7 @@ bool unit_key_read(struct journal *journal, struct unit_file *file, const char *
 
 static bool filter_allows(struct journal *journal, const struct words *filter, const char *word)
 {
-    return !words_have(filter, journal_text(journal, "~%s", word)) &&
+    return !words_have(filter, text_printf(journal->mem, "~%s", word)) &&
            (filter->count == 0 || filter->items[0][0] == '~' || words_have(filter, word));
 }
 

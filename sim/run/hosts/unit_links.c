@@ -3,6 +3,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "unit.h"
 
 #define TYPES ".service .target .timer .socket .mount .automount .device .slice .scope .path .swap"
@@ -17,13 +18,13 @@
 
 static const char *admin_path(struct host *host, const char *name)
 {
-    return journal_text(host->journal, UNIT_ADMIN_DIRECTORY "/%s", name);
+    return text_printf(host->journal->mem, UNIT_ADMIN_DIRECTORY "/%s", name);
 }
 
 static void install_link(struct host *host, const char *link, const char *unit)
 {
     files_add(host, admin_path(host, link), INSTALLED_LINK,
-              journal_text(host->journal, "/usr/lib/systemd/system/%s", unit));
+              text_printf(host->journal->mem, "/usr/lib/systemd/system/%s", unit));
 }
 
 void unit_links_install(struct host *host)
@@ -31,7 +32,8 @@ void unit_links_install(struct host *host)
     const struct hosts_spec *spec = &host->hosts->spec;
     for (size_t i = 0; i <= spec->other_units.count; i++) {
         const char *unit = i < spec->other_units.count ? spec->other_units.items[i] : spec->unit;
-        install_link(host, journal_text(host->journal, "multi-user.target.wants/%s", unit), unit);
+        install_link(host, text_printf(host->journal->mem, "multi-user.target.wants/%s", unit),
+                     unit);
     }
     if (strcmp(spec->unit, "etcd2.service") != 0) {
         install_link(host, "etcd2.service", spec->unit);
@@ -43,7 +45,8 @@ void unit_links_install(struct host *host)
 const char *unit_name_with_type(struct journal *journal, const char *name)
 {
     const char *dot = strrchr(name, '.');
-    return dot != NULL && word_is_in(dot, TYPES) ? name : journal_text(journal, "%s.service", name);
+    return dot != NULL && word_is_in(dot, TYPES) ? name
+                                                 : text_printf(journal->mem, "%s.service", name);
 }
 
 const char *unit_real_name(struct host *host, const char *name)
@@ -51,7 +54,7 @@ const char *unit_real_name(struct host *host, const char *name)
     name = unit_name_with_type(host->journal, name);
     const char *path = files_resolve(host, admin_path(host, name));
     for (const char *const *directory = unit_directories; *directory != NULL; directory++) {
-        if (path_is_in(path, *directory) && word_ends_with(path, ".service")) {
+        if (path_is_in(path, *directory) && text_ends_with(path, ".service")) {
             return path_last_name(path);
         }
     }
@@ -87,8 +90,8 @@ static bool lacks_package_links(struct host *host, const char *name)
         return false;
     }
     for (const char *const *directory = unit_directories; *directory != NULL; directory++) {
-        has_own_file |= machine_disk_inode(host->machine, journal_text(host->journal, "%s/%s",
-                                                                       *directory + 1, name)) != 0;
+        has_own_file |= machine_disk_inode(host->machine, text_printf(host->journal->mem, "%s/%s",
+                                                                      *directory + 1, name)) != 0;
     }
     return has_own_file;
 }
@@ -101,8 +104,8 @@ static struct words links_of(struct host *host, const char *name)
     const bool needs_own = lacks_package_links(host, name);
     files_list(host, UNIT_ADMIN_DIRECTORY, &entries);
     ARRAY_EACH (entry, entries) {
-        if (word_ends_with(*entry, ".wants") || word_ends_with(*entry, ".requires")) {
-            const char *link = journal_text(host->journal, "%s/%s", *entry, name);
+        if (text_ends_with(*entry, ".wants") || text_ends_with(*entry, ".requires")) {
+            const char *link = text_printf(host->journal->mem, "%s/%s", *entry, name);
             if (is_link(host, link) && (!needs_own || is_on_disk(host, link))) {
                 words_add(host->mem, &links, link);
             }
@@ -132,7 +135,7 @@ static void add_pullers(struct host *host, const char *name, struct words *pulle
     }
     const struct words others = unit_files_list(host, "");
     ARRAY_EACH (other, others) {
-        if (!word_ends_with(*other, ".target") && !word_ends_with(*other, ".service")) {
+        if (!text_ends_with(*other, ".target") && !text_ends_with(*other, ".service")) {
             continue;
         }
         struct unit_file file;
@@ -170,10 +173,11 @@ static struct words wanted_links(struct host *host, const struct unit_file *file
     const struct words wanting = unit_setting_words(host->mem, file, "WantedBy");
     const struct words requiring = unit_setting_words(host->mem, file, "RequiredBy");
     ARRAY_EACH (other, wanting) {
-        words_add(host->mem, &links, journal_text(host->journal, "%s.wants/%s", *other, name));
+        words_add(host->mem, &links, text_printf(host->journal->mem, "%s.wants/%s", *other, name));
     }
     ARRAY_EACH (other, requiring) {
-        words_add(host->mem, &links, journal_text(host->journal, "%s.requires/%s", *other, name));
+        words_add(host->mem, &links,
+                  text_printf(host->journal->mem, "%s.requires/%s", *other, name));
     }
     return links;
 }

@@ -5,6 +5,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "unit.h"
 
 #define EXIT_NAMESPACE 226
@@ -27,10 +28,10 @@ static struct account account_of(const struct unit *u)
     struct host *host = u->host;
     struct account account = {.name = "root", .home = "/root", .shell = BASH_PATH};
     if (!users_find(host, host->init, u->file.user, &account)) {
-        host_refuse(host, journal_text(host->journal,
-                                       "Quorate does not support `User=%s` in %s: the machine has "
-                                       "no such account; `user` renames that of etcd",
-                                       u->file.user, u->name));
+        host_refuse(host, text_printf(host->journal->mem,
+                                      "Quorate does not support `User=%s` in %s: the machine has "
+                                      "no such account; `user` renames that of etcd",
+                                      u->file.user, u->name));
     }
     return account;
 }
@@ -72,7 +73,7 @@ static struct words directories_of(const struct unit *u, const struct directory_
     ARRAY_EACH (name, names) {
         if (**name != '/' && strstr(*name, "..") == NULL) { /* systemd ignores the others */
             words_add(u->host->mem, &paths,
-                      journal_text(u->host->journal, "%s/%s", kind->parent, *name));
+                      text_printf(u->host->journal->mem, "%s/%s", kind->parent, *name));
         }
     }
     return paths;
@@ -121,8 +122,8 @@ bool unit_spawn_preparation(struct unit *u)
          kind < directory_kinds + COUNT(directory_kinds); kind++) {
         const struct words paths = directories_of(u, kind);
         ARRAY_EACH (path, paths) {
-            const char *mode =
-                unit_setting(&u->file, journal_text(u->host->journal, "%sMode", kind->key), "755");
+            const char *mode = unit_setting(
+                &u->file, text_printf(u->host->journal->mem, "%sMode", kind->key), "755");
             buf_printf(&script, "d=%s; mkdir -p -m %s \"$d\"\n", word_quoted(mem, *path), mode);
             if (strcmp(kind->parent, "/etc") != 0) {
                 buf_printf(
@@ -167,7 +168,7 @@ static bool add_vars(const struct unit *u, struct account account, struct words 
     }
     vars_put(mem, vars, "INVOCATION_ID", u->invocation);
     if (u->main > 0) {
-        vars_set(mem, vars, journal_text(u->host->journal, "MAINPID=%d", u->main));
+        vars_set(mem, vars, text_printf(u->host->journal->mem, "MAINPID=%d", u->main));
     }
     for (size_t i = 0; i < COUNT(directory_kinds); i++) {
         const struct words paths = directories_of(u, &directory_kinds[i]);
@@ -292,7 +293,7 @@ enum unit_result unit_spawn(struct unit *u, const char *line)
         u->main_code = code;
         return RESULT_EXIT_CODE;
     }
-    const char *const exits[] = {"/bin/sh", "-c", journal_text(host->journal, "exit %d", code),
+    const char *const exits[] = {"/bin/sh", "-c", text_printf(host->journal->mem, "exit %d", code),
                                  NULL};
     const bool has_account = has_sandbox && memchr(line, '!', prefix) == NULL;
     struct sandbox sandbox = unit_sandbox_for(has_sandbox ? u : NULL, has_account ? account.id : 0);

@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "unit.h"
 
 #define PRIVATE_ROOTS "/run/systemd-private"
@@ -91,11 +92,11 @@ int unit_sandbox_check(const struct unit *u, const char *path, bool writes)
 void unit_sandbox_check_data(const struct unit *u, const struct file_access *access)
 {
     if (access->kind == ACCESS_WRITE && path_is_in(access->path, PRIVATE_ROOTS) &&
-        (word_ends_with(access->path, ".wal") || word_ends_with(access->path, "/snap/db"))) {
+        (text_ends_with(access->path, ".wal") || text_ends_with(access->path, "/snap/db"))) {
         host_refuse(
             u->host,
-            journal_text(
-                u->host->journal,
+            text_printf(
+                u->host->journal->mem,
                 "%s has `PrivateTmp`, so systemd would delete etcd's data when the unit stops\n"
                 "keep the data outside of /tmp and /var/tmp",
                 u->name));
@@ -108,7 +109,8 @@ const char *unit_private_root(const struct unit *u)
     if (!unit_setting_is(&u->file, "PrivateTmp", "yes")) {
         return NULL;
     }
-    return journal_shared(journal, slice_str(journal_text(journal, PRIVATE_ROOTS "/%s", u->name)));
+    return journal_shared(journal,
+                          slice_str(text_printf(journal->mem, PRIVATE_ROOTS "/%s", u->name)));
 }
 
 struct sandbox unit_sandbox_for(const struct unit *u, uint32_t user)

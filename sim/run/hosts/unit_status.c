@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "unit.h"
 
 #define COLUMNS_MAX 5
@@ -95,9 +96,9 @@ static const char *start_property(const struct unit *u)
     (void)words_add_split(journal->mem, slice_str(line + strspn(line, "-+!")), &args);
     return args.count == 0
                ? ""
-               : journal_text(journal, "{ path=%s ; argv[]=%s ; ignore_errors=%s ; pid=%d }",
-                              args.items[0], words_join(journal->mem, args.items),
-                              *line == '-' ? "yes" : "no", u->group);
+               : text_printf(journal->mem, "{ path=%s ; argv[]=%s ; ignore_errors=%s ; pid=%d }",
+                             args.items[0], words_join(journal->mem, args.items),
+                             *line == '-' ? "yes" : "no", u->group);
 }
 
 /* Each file has a line of its own. */
@@ -119,15 +120,15 @@ const char *unit_add_properties(const struct unit *u, const char *wanted, bool o
     const char *const properties[][2] = {
         {"Type", u->file.type},
         {"Restart", u->file.restart},
-        {"MainPID", journal_text(journal, "%d", MAX(u->main, 0))},
+        {"MainPID", text_printf(journal->mem, "%d", MAX(u->main, 0))},
         {"Result", unit_result_name(u)},
-        {"NRestarts", journal_text(journal, "%llu", (unsigned long long)u->restarts)},
-        {"ExecMainPID", journal_text(journal, "%d", u->group)},
-        {"ExecMainStatus", journal_text(journal, "%d", MAX(u->main_code, -u->main_code))},
+        {"NRestarts", text_printf(journal->mem, "%llu", (unsigned long long)u->restarts)},
+        {"ExecMainPID", text_printf(journal->mem, "%d", u->group)},
+        {"ExecMainStatus", text_printf(journal->mem, "%d", MAX(u->main_code, -u->main_code))},
         {"ExecStart", start_property(u)},
         {"Environment", words_join(journal->mem, u->file.vars.items)},
         {"EnvironmentFiles", files_property(u, only_values)},
-        {"UMask", journal_text(journal, "%04o", unit_umask(u))},
+        {"UMask", text_printf(journal->mem, "%04o", unit_umask(u))},
         {"WorkingDirectory", unit_setting(&u->file, "WorkingDirectory", "")},
         {"OOMScoreAdjust", unit_setting(&u->file, "OOMScoreAdjust", "0")},
         {"Nice", unit_setting(&u->file, "Nice", "0")},

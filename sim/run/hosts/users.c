@@ -29,7 +29,7 @@ static struct account login_at(const struct host *host, size_t index)
 {
     const char *name = host->users.items[index];
     return (struct account){FIRST_LOGIN_ID + (uint32_t)index, name,
-                            journal_text(host->journal, "/home/%s", name), BASH_PATH,
+                            text_printf(host->journal->mem, "/home/%s", name), BASH_PATH,
                             FIRST_LOGIN_ID + (uint32_t)index};
 }
 
@@ -113,7 +113,7 @@ bool users_find(struct host *host, struct agent *agent, const char *name, struct
 
 struct account users_caller(const struct program *p)
 {
-    const char *id = journal_text(p->host->journal, "%u", p->agent->command.user);
+    const char *id = text_printf(p->host->journal->mem, "%u", p->agent->command.user);
     struct account account = {
         .id = p->agent->command.user, .name = id, .home = "/", .shell = "/bin/sh"};
     (void)users_find(p->host, p->agent, id, &account);

@@ -7,6 +7,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "target/target.h"
 
 #define AGED_ONE_IN 6
@@ -104,12 +105,12 @@ void ageing_begin(struct nemesis *nemesis)
         return;
     }
     send_calls(nemesis,
-               journal_text(nemesis->journal,
-                            "[{LeaseGrant: {ID: " OLD_LEASE ", TTL: 3600}, timeout: 1s}, "
-                            "{Put: {key: old, value: {bytes: 4000}, lease: " OLD_LEASE
-                            "}, times: %d, "
-                            "at-once: 3, timeout: 1s}]",
-                            FILL_PUTS),
+               text_printf(nemesis->journal->mem,
+                           "[{LeaseGrant: {ID: " OLD_LEASE ", TTL: 3600}, timeout: 1s}, "
+                           "{Put: {key: old, value: {bytes: 4000}, lease: " OLD_LEASE
+                           "}, times: %d, "
+                           "at-once: 3, timeout: 1s}]",
+                           FILL_PUTS),
                0);
     age->next = (struct engine_event){.run = on_middle_of_quiet, .kind = ENGINE_STEP};
     nemesis_set_after(nemesis, &age->next, age->restart_ns - PURGING_NS / 2);

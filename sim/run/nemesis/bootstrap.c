@@ -4,6 +4,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define DOMAIN    "test"
 #define STARTS_MS 1500 /* within which the members of a cold cluster start */
@@ -52,10 +53,11 @@ bool trait_ipv6(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
     for (size_t i = 0; i < s->member_count; i++) {
         struct member_spec *m = &s->members[i];
         if (i == 0 || rng_chance(rng, 750000)) {
-            m->host = journal_text(nemesis->journal, "fd00::a:%zx", i + 1);
-            m->peer_url = journal_text(nemesis->journal, "http://[%s]:%d", m->host, m->peer_port);
+            m->host = text_printf(nemesis->journal->mem, "fd00::a:%zx", i + 1);
+            m->peer_url =
+                text_printf(nemesis->journal->mem, "http://[%s]:%d", m->host, m->peer_port);
             m->client_url =
-                journal_text(nemesis->journal, "http://[%s]:%d", m->host, m->client_port);
+                text_printf(nemesis->journal->mem, "http://[%s]:%d", m->host, m->client_port);
         }
     }
     return true;
@@ -65,10 +67,10 @@ void beginning_use_names(struct nemesis *nemesis)
 {
     struct scenario *s = nemesis->scenario;
     for (struct member_spec *m = s->members; m < s->members + s->member_count; m++) {
-        m->dns_name = journal_text(nemesis->journal, "%s." DOMAIN, m->name);
+        m->dns_name = text_printf(nemesis->journal->mem, "%s." DOMAIN, m->name);
         m->listen_url = m->peer_url;
-        m->peer_url = journal_text(nemesis->journal, "%s://%s:%d", scenario_scheme(s, TLS_MEMBERS),
-                                   m->dns_name, m->peer_port);
+        m->peer_url = text_printf(nemesis->journal->mem, "%s://%s:%d",
+                                  scenario_scheme(s, TLS_MEMBERS), m->dns_name, m->peer_port);
         *add_record(nemesis, &s->dns) =
             (struct dns_record){.name = m->dns_name, .address = m->host};
     }

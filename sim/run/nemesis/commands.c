@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "journal/command.h"
 #include "scenario/command.h"
 
@@ -18,7 +19,7 @@ const char *operator_login(struct nemesis *nemesis)
                                ? root_password(&nemesis->journal->calls, 0, nemesis->mem)
                                : NULL;
     bool is_one_word = password != NULL && strpbrk(password, " \t\n\"'\\$") == NULL;
-    return is_one_word ? journal_text(nemesis->journal, "--user=root:%s", password) : NULL;
+    return is_one_word ? text_printf(nemesis->journal->mem, "--user=root:%s", password) : NULL;
 }
 
 size_t command_line(struct nemesis *nemesis, enum nemesis_kind kind, const char *text, size_t after,
@@ -33,7 +34,7 @@ size_t command_line(struct nemesis *nemesis, enum nemesis_kind kind, const char 
     while (rest.len > 0) {
         struct word_part *part = mem_zalloc(nemesis->mem, 1, sizeof(*part));
         ASSERT(ctl->word_count < WORDS_MAX);
-        part->text = journal_copy(nemesis->journal, slice_cut(&rest, ' '));
+        part->text = text_copy_slice(nemesis->journal->mem, slice_cut(&rest, ' '));
         ctl->words[ctl->word_count++] = (struct word){part, 1};
     }
     (void)ctl_action_parse(ctl, nemesis->mem);
@@ -52,10 +53,11 @@ static size_t draw_single(struct nemesis *nemesis, const char *text)
 {
     bool patient = rng_chance(&nemesis->rng, 500000);
     const char *login = operator_login(nemesis);
-    text = login != NULL ? journal_text(nemesis->journal, "%s %s", text, login) : text;
-    return draw_line(
-        nemesis, patient ? journal_text(nemesis->journal, "--command-timeout=10s %s", text) : text,
-        SIZE_MAX, 0);
+    text = login != NULL ? text_printf(nemesis->journal->mem, "%s %s", text, login) : text;
+    return draw_line(nemesis,
+                     patient ? text_printf(nemesis->journal->mem, "--command-timeout=10s %s", text)
+                             : text,
+                     SIZE_MAX, 0);
 }
 
 /* Draws a compaction. Most revisions that it removes are old, but sometimes only the newest one is
@@ -70,8 +72,8 @@ static size_t draw_compaction(struct nemesis *nemesis)
     }
     revision_t back =
         (revision_t)rng_below(&nemesis->rng, UINT64_C(1) << rng_below(&nemesis->rng, 9));
-    return draw_single(nemesis, journal_text(nemesis->journal, "compaction %lld",
-                                             (long long)(back < newest ? newest - back : 1)));
+    return draw_single(nemesis, text_printf(nemesis->journal->mem, "compaction %lld",
+                                            (long long)(back < newest ? newest - back : 1)));
 }
 
 static size_t draw_users(struct nemesis *nemesis)

@@ -4,6 +4,7 @@
 #include "impl.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "scenario/command.h"
 #include "scenario/tree.h"
 #include "target/target.h"
@@ -12,7 +13,7 @@ struct rng configuration_stream(const struct nemesis *nemesis, const char *name)
 {
     struct journal *journal = nemesis->journal;
     return rng_stream(journal->options.seed,
-                      journal_text(journal, "%s %s", nemesis->scenario->name, name), 0);
+                      text_printf(journal->mem, "%s %s", nemesis->scenario->name, name), 0);
 }
 
 static bool is_picked(const struct nemesis *nemesis, const char *name, uint64_t one_in)

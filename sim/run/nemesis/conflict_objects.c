@@ -2,6 +2,7 @@
 
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/call_parts.h"
 #include "journal/responder.h"
 #include "pb/fields.h"
@@ -75,7 +76,7 @@ static struct slice text_of(const ProtobufCMessage *part, const char *name)
 static void take_name(struct search *s, const char **name, struct slice text)
 {
     if (*name == NULL && conflict_is_plain(text) && !slice_eq_str(text, "root")) {
-        *name = journal_copy(s->journal, text);
+        *name = text_copy_slice(s->journal->mem, text);
     }
 }
 
@@ -91,8 +92,8 @@ static void take_keys(struct search *s, const ProtobufCMessage *part)
     }
     bool is_range = conflict_is_plain(end) && slice_cmp(key, end) < 0 && key.len >= group_bytes &&
                     end.len >= group_bytes && memcmp(key.ptr, end.ptr, group_bytes) == 0;
-    s->found.key = journal_copy(s->journal, key);
-    s->found.range_end = is_range ? journal_copy(s->journal, end) : "";
+    s->found.key = text_copy_slice(s->journal->mem, key);
+    s->found.range_end = is_range ? text_copy_slice(s->journal->mem, end) : "";
 }
 
 static void visit_request(struct part_visitor *visitor, const ProtobufCMessage *part)
@@ -103,7 +104,7 @@ static void visit_request(struct part_visitor *visitor, const ProtobufCMessage *
         value_of(part, slice_starts_with(type, "Lease") ? "ID" : "lease", PROTOBUF_C_TYPE_INT64);
     take_keys(s, part);
     if (lease != NULL && *lease != 0 && s->found.lease == NULL) {
-        s->found.lease = journal_text(s->journal, "%lld", (long long)*lease);
+        s->found.lease = text_printf(s->journal->mem, "%lld", (long long)*lease);
     }
     take_name(s, &s->found.user, text_of(part, "user"));
     take_name(s, &s->found.role, text_of(part, "role"));

@@ -2,6 +2,7 @@
  * change, remove and read what it may be working on, and its caller may disconnect. All of this is
  * done by ordinary steps, so it is checked, recorded and shrunk like any other. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "conflict_objects.h"
 #include "impl.h"
 #include "journal/command.h"
@@ -84,13 +85,13 @@ static const char *placeholder(const struct script *s, char letter)
     switch (letter) {
     case 'K': return o->key;
     case 'E': return o->range_end;
-    case 'V': return journal_text(journal, "conflict-%zx", unique);
+    case 'V': return text_printf(journal->mem, "conflict-%zx", unique);
     case 'L': return o->lease;
-    case 'O': return journal_text(journal, "%zu", OWN_LEASES + unique);
+    case 'O': return text_printf(journal->mem, "%zu", OWN_LEASES + unique);
     case 'N': return o->lock;
     case 'U': return o->user;
     case 'R': return o->role;
-    default: return journal_text(journal, "%lld", (long long)o->revision + (letter == 'D'));
+    default: return text_printf(journal->mem, "%lld", (long long)o->revision + (letter == 'D'));
     }
 }
 
@@ -204,7 +205,7 @@ int64_t conflicts_draw(struct nemesis *nemesis, struct rng *rng, size_t member,
                        .rng = rng,
                        .objects = conflict_objects_find(journal, member, function),
                        .login = password != NULL && conflict_is_plain(slice_str(password))
-                                    ? journal_text(journal, ", user: \"root:%s\"", password)
+                                    ? text_printf(journal->mem, ", user: \"root:%s\"", password)
                                     : "",
                        .text.mem = nemesis->mem};
     send_conflicts(&s, member);

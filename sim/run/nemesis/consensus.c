@@ -7,6 +7,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define SHORTEST_UNIT_NS (150 * MS_NS) /* for which `until` is the length of a run */
 #define STORE_UNIT_NS    (600 * MS_NS) /* the timeouts of a store are not known */
@@ -78,9 +79,9 @@ static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scena
         return;
     }
     if (!swarm_has_flag(s, "election-timeout") && !swarm_has_flag(s, "heartbeat-interval")) {
-        swarm_set_flag(nemesis, "election-timeout", journal_text(journal, "%lld", election_ms));
+        swarm_set_flag(nemesis, "election-timeout", text_printf(journal->mem, "%lld", election_ms));
         swarm_set_flag(nemesis, "heartbeat-interval",
-                       journal_text(journal, "%lld", election_ms / 5));
+                       text_printf(journal->mem, "%lld", election_ms / 5));
     }
     nemesis->rounds.unit_ns = scenario_election_timeouts(s).high;
 }
@@ -284,7 +285,7 @@ void consensus_describe(const struct nemesis *nemesis, struct buf *out)
     if (s->has_drills) {
         buf_add_str(out, " in drills");
     } else {
-        buf_printf(out, " in %zu fault cycle%s", count, count == 1 ? "" : "s");
+        buf_printf(out, " in %zu fault cycle%s", count, text_plural(count));
     }
     buf_add_str(out, nemesis->rounds.load == LOAD_FILLS_WAL ? ", with a WAL rollover" : "");
     buf_add_str(out, nemesis->rounds.load == LOAD_FLOOD ? ", with a flood of writes" : "");

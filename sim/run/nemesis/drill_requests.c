@@ -2,6 +2,7 @@
 #include "drills.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "scenario/command.h"
 #include "target/snapshot_writes.h"
 
@@ -23,7 +24,7 @@ static size_t send(struct nemesis *nemesis, const char *text, size_t member)
 size_t drill_send_put(struct nemesis *nemesis, size_t member)
 {
     size_t number = nemesis->scenario->step_count + 1;
-    return send(nemesis, journal_text(nemesis->journal, "put drill-%zu x", number), member);
+    return send(nemesis, text_printf(nemesis->journal->mem, "put drill-%zu x", number), member);
 }
 
 /* Reads the key of the last put that has succeeded. */
@@ -37,7 +38,7 @@ size_t drill_send_get(struct nemesis *nemesis, size_t member)
             ctl_action_is(&a->ctl, "put", NULL) && slice_starts_with(slice_str(written), "drill-");
         key = is_put && nemesis_has_succeeded(nemesis, i) ? written : key;
     }
-    return send(nemesis, journal_text(nemesis->journal, "get %s", key), member);
+    return send(nemesis, text_printf(nemesis->journal->mem, "get %s", key), member);
 }
 
 static void overwrite_one_key(struct nemesis *nemesis, size_t member, int count, int at_once,
@@ -46,11 +47,11 @@ static void overwrite_one_key(struct nemesis *nemesis, size_t member, int count,
     size_t index;
     struct step *step = nemesis_step(nemesis, NEMESIS_COMMANDS, ACTION_CTL, &index);
     scenario_step_calls(nemesis->scenario, index,
-                        journal_text(nemesis->journal,
-                                     "{Put: {key: bulk, value: {bytes: %d}}, times: %d, at-once: "
-                                     "%d, timeout: %lldms}",
-                                     bytes, count, at_once,
-                                     (long long)(2 * nemesis->rounds.unit_ns / MS_NS)),
+                        text_printf(nemesis->journal->mem,
+                                    "{Put: {key: bulk, value: {bytes: %d}}, times: %d, at-once: "
+                                    "%d, timeout: %lldms}",
+                                    bytes, count, at_once,
+                                    (long long)(2 * nemesis->rounds.unit_ns / MS_NS)),
                         nemesis->mem);
     nemesis_name(nemesis, &step->action.ctl.via, member);
     nemesis_after(nemesis, index, SIZE_MAX, MS_NS);

@@ -4,6 +4,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define STRUCK_PPM     300000 /* chance that an aimed fault begins at an event that fits its aim */
 #define FIRST_REQUESTS 8      /* of an application, which share the chance of the first one */
@@ -157,7 +158,7 @@ static uint64_t count_request(struct nemesis *nemesis, const char *method)
         }
     }
     *ARRAY_PUSH(nemesis->mem, nemesis->methods) =
-        (struct method_count){journal_copy(nemesis->journal, slice_str(method)), 1};
+        (struct method_count){text_copy(nemesis->journal->mem, method), 1};
     return 1;
 }
 

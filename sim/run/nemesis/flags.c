@@ -1,5 +1,6 @@
 /* The flags of the members that a seed draws with `swarm`. Small limits and short intervals make
  * the paths common that a short run with the defaults never takes. */
+#include "base/text.h"
 #include "impl.h"
 
 struct flag_draw {
@@ -170,7 +171,7 @@ void flags_draw(struct nemesis *nemesis)
         struct rng rng = rng_stream(nemesis->journal->options.seed, d->name, 0);
         struct slice value = avoid_flag(nemesis, d->name, draw_word(&rng, values_of(d, focus)));
         if ((d->applies == NULL || d->applies(nemesis)) && !slice_eq_str(value, "-")) {
-            swarm_set_flag(nemesis, d->name, journal_copy(nemesis->journal, value));
+            swarm_set_flag(nemesis, d->name, text_copy_slice(nemesis->journal->mem, value));
         }
     }
 }

@@ -8,6 +8,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 /* Changes that take one command, and so can follow each other fastest. */
 #define CHANGES_PLAIN  (1U << DRAW_ADD | 1U << DRAW_PROMOTE | 1U << DRAW_REMOVE)
@@ -37,9 +38,9 @@ static void set_timeouts(struct nemesis *nemesis, int64_t election_ms, int64_t h
         return;
     }
     swarm_set_flag(nemesis, "election-timeout",
-                   journal_text(journal, "%lld", (long long)election_ms));
+                   text_printf(journal->mem, "%lld", (long long)election_ms));
     swarm_set_flag(nemesis, "heartbeat-interval",
-                   journal_text(journal, "%lld", (long long)(election_ms / heartbeats)));
+                   text_printf(journal->mem, "%lld", (long long)(election_ms / heartbeats)));
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct nemesis_spec *spec = &s->nemesis[i];
         spec->mean_ns = spec->mean_ns * election_ms / ELECTION_MS;

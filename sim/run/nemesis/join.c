@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 static bool is_used(const struct nemesis *nemesis, size_t machine)
 {
@@ -30,12 +31,12 @@ size_t joiner_add(struct nemesis *nemesis, size_t member, bool learner, size_t a
     bool promotes = learner && later && rng_chance(&nemesis->rng, 250000);
     bool able = journal_can(nemesis->journal, CAN_AUTO_PROMOTE);
     const char *option = promotes && able ? "--auto-promote" : "--learner";
-    const char *const words[] = {"member", "add", spec->name,
-                                 journal_text(nemesis->journal, "--peer-urls=%s", spec->peer_url),
-                                 option};
+    const char *const words[] = {
+        "member", "add", spec->name,
+        text_printf(nemesis->journal->mem, "--peer-urls=%s", spec->peer_url), option};
     const char *text =
-        journal_text(nemesis->journal, "member add %s --peer-urls=${%s.peer}%s%s", spec->name,
-                     spec->name, learner ? " " : "", learner ? option : "");
+        text_printf(nemesis->journal->mem, "member add %s --peer-urls=${%s.peer}%s%s", spec->name,
+                    spec->name, learner ? " " : "", learner ? option : "");
     size_t add;
     struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &add);
     change_command(nemesis, &step->action.ctl, text, words, learner ? 5 : 4, PART_TEXT, 0);
@@ -92,27 +93,29 @@ static void mistake_settings(struct nemesis *nemesis, size_t member, struct flag
     const char *url = spec->peer_url;
     const char *address = scenario_url_host(spec->host, nemesis->mem);
     const char *host = rng_chance(&nemesis->rng, 500000) ? name : address;
-    const char *other = journal_text(journal, "http://%s:1", host);
+    const char *other = text_printf(journal->mem, "http://%s:1", host);
     static const char *const malformed[] = {"", "http://", "ftp://", "://", "unix://"};
     struct flag *items = mem_zalloc(nemesis->mem, 2, sizeof(*items));
     struct flag *flag = &items[0];
     flag->name = "initial-cluster";
     switch (rng_below(&nemesis->rng, 7)) {
-    case 0: flag->value = journal_text(journal, "%s-typo=%s", name, url); break;
+    case 0: flag->value = text_printf(journal->mem, "%s-typo=%s", name, url); break;
     /* With a host name here, the member would try for 30 s to look it up. */
-    case 1: flag->value = journal_text(journal, "%s=http://%s:1", name, address); break;
-    case 2: flag->value = journal_text(journal, "%s=%s,%s=%s", name, url, name, other); break;
-    case 3: flag->value = journal_text(journal, "%s=%s,%s-twin=%s", name, url, name, url); break;
-    case 4: flag->value = journal_text(journal, "%s=%s/path", name, url); break;
+    case 1: flag->value = text_printf(journal->mem, "%s=http://%s:1", name, address); break;
+    case 2: flag->value = text_printf(journal->mem, "%s=%s,%s=%s", name, url, name, other); break;
+    case 3:
+        flag->value = text_printf(journal->mem, "%s=%s,%s-twin=%s", name, url, name, url);
+        break;
+    case 4: flag->value = text_printf(journal->mem, "%s=%s/path", name, url); break;
     case 5:
-        flag->value = journal_text(
-            journal, "%s=%s%s%s", name,
+        flag->value = text_printf(
+            journal->mem, "%s=%s%s%s", name,
             malformed[rng_below(&nemesis->rng, sizeof(malformed) / sizeof(malformed[0]))], host,
             host == name ? "" : ":1");
         break;
     default:
         flag->name = "initial-advertise-peer-urls";
-        flag->value = journal_text(journal, "%s,%s", url, other);
+        flag->value = text_printf(journal->mem, "%s,%s", url, other);
         break;
     }
     items[1] = (struct flag){.name = "initial-cluster-state", .value = "new"};

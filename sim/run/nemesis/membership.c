@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "scenario/command.h"
 
 #define VOTERS_MAX 7
@@ -21,7 +22,7 @@ void change_command(struct nemesis *nemesis, struct ctl_action *ctl, const char 
                     const char *const *words, size_t count, enum part_kind last, size_t member)
 {
     const char *login = operator_login(nemesis);
-    ctl->text = login != NULL ? journal_text(nemesis->journal, "%s %s", text, login) : text;
+    ctl->text = login != NULL ? text_printf(nemesis->journal->mem, "%s %s", text, login) : text;
     ctl->words = mem_zalloc(nemesis->mem, count + 1, sizeof(ctl->words[0]));
     ctl->word_count = count;
     if (login != NULL) {
@@ -59,8 +60,8 @@ static size_t draw_command(struct nemesis *nemesis, const char *verb, size_t mem
     bool transfer = strcmp(verb, "move-leader") == 0;
     const char *const words[] = {"member", verb, ""};
     struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &index);
-    const char *text = journal_text(nemesis->journal, "%s%s ${%s.id}", transfer ? "" : "member ",
-                                    verb, name_of(nemesis, member));
+    const char *text = text_printf(nemesis->journal->mem, "%s%s ${%s.id}",
+                                   transfer ? "" : "member ", verb, name_of(nemesis, member));
     change_command(nemesis, &step->action.ctl, text, words + transfer, transfer ? 2 : 3, PART_ID,
                    member);
     if (transfer) {
@@ -81,18 +82,19 @@ static size_t draw_update(struct nemesis *nemesis, size_t member, bool more)
     size_t index;
     const struct member_spec *spec = nemesis->timeline->members[member].spec;
     bool first = more && rng_chance(&nemesis->rng, 500000);
-    const char *other = journal_text(
-        nemesis->journal, "%s://%s:%d", scenario_scheme(nemesis->scenario, TLS_MEMBERS),
+    const char *other = text_printf(
+        nemesis->journal->mem, "%s://%s:%d", scenario_scheme(nemesis->scenario, TLS_MEMBERS),
         scenario_url_host(spec->host, nemesis->mem), spec->peer_port + 10);
-    const char *before = first ? journal_text(nemesis->journal, "%s,", other) : "";
-    const char *after = more && !first ? journal_text(nemesis->journal, ",%s", other) : "";
+    const char *before = first ? text_printf(nemesis->journal->mem, "%s,", other) : "";
+    const char *after = more && !first ? text_printf(nemesis->journal->mem, ",%s", other) : "";
     const char *const words[] = {
         "member", "update",
-        journal_text(nemesis->journal, "--peer-urls=%s%s%s", before, spec->peer_url, after), ""};
+        text_printf(nemesis->journal->mem, "--peer-urls=%s%s%s", before, spec->peer_url, after),
+        ""};
     struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &index);
     const char *text =
-        journal_text(nemesis->journal, "member update --peer-urls=%s${%s.peer}%s ${%s.id}", before,
-                     spec->name, after, spec->name);
+        text_printf(nemesis->journal->mem, "member update --peer-urls=%s${%s.peer}%s ${%s.id}",
+                    before, spec->name, after, spec->name);
     change_command(nemesis, &step->action.ctl, text, words, 4, PART_ID, member);
     change_endpoint(nemesis, &step->action.ctl);
     nemesis_after(nemesis, index, SIZE_MAX, 0);

@@ -3,10 +3,11 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 static const char *new_address(const struct nemesis *nemesis, size_t member)
 {
-    return journal_text(nemesis->journal, MOVED_PREFIX "%zu", member + 1);
+    return text_printf(nemesis->journal->mem, MOVED_PREFIX "%zu", member + 1);
 }
 
 static size_t draw_stop(struct nemesis *nemesis, size_t member, size_t after)
@@ -49,15 +50,16 @@ static size_t draw_record(struct nemesis *nemesis, size_t member, size_t after)
 static size_t draw_url(struct nemesis *nemesis, size_t member, size_t after)
 {
     const struct member_spec *spec = &nemesis->scenario->members[member];
-    const char *urls = journal_text(nemesis->journal, "--peer-urls=%s://%s:%d",
-                                    scenario_scheme(nemesis->scenario, TLS_MEMBERS),
-                                    new_address(nemesis, member), (int)spec->peer_port);
+    const char *urls = text_printf(nemesis->journal->mem, "--peer-urls=%s://%s:%d",
+                                   scenario_scheme(nemesis->scenario, TLS_MEMBERS),
+                                   new_address(nemesis, member), (int)spec->peer_port);
     const char *const words[] = {"member", "update", urls, ""};
     struct step *step =
         nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &nemesis->move.update);
-    change_command(nemesis, &step->action.ctl,
-                   journal_text(nemesis->journal, "member update %s ${%s.id}", urls, spec->name),
-                   words, 4, PART_ID, member);
+    change_command(
+        nemesis, &step->action.ctl,
+        text_printf(nemesis->journal->mem, "member update %s ${%s.id}", urls, spec->name), words, 4,
+        PART_ID, member);
     nemesis_after(nemesis, nemesis->move.update, after, 0);
     return nemesis->move.update;
 }

@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/probe.h"
+#include "base/text.h"
 
 #define REPEATS_MAX 5
 #define CALLS_BITS  12 /* a busy member makes about 2^12 env calls in a second */
@@ -224,9 +225,9 @@ void send_writes(struct nemesis *nemesis, size_t member, int64_t count, int64_t 
     size_t index;
     struct step *step = nemesis_step(nemesis, NEMESIS_PARTITION, ACTION_CTL, &index);
     const char *calls =
-        journal_text(nemesis->journal,
-                     "{Put: {key: burst-%zu, value: x}, times: %d, at-once: %d, timeout: 200ms}",
-                     index + 1, (int)count, (int)count);
+        text_printf(nemesis->journal->mem,
+                    "{Put: {key: burst-%zu, value: x}, times: %d, at-once: %d, timeout: 200ms}",
+                    index + 1, (int)count, (int)count);
     scenario_step_calls(nemesis->scenario, index, calls, nemesis->mem);
     nemesis_name(nemesis, &step->action.ctl.via, member);
     nemesis_after(nemesis, index, SIZE_MAX, delay_ns);
@@ -240,8 +241,8 @@ void send_burst(struct nemesis *nemesis, size_t leader)
         return;
     }
     for (int64_t left = rng_range(&nemesis->rng, 2, BURST_MAX); left > 0; left--) {
-        const char *text =
-            journal_text(nemesis->journal, "put burst-%zu x", nemesis->scenario->step_count + 1);
+        const char *text = text_printf(nemesis->journal->mem, "put burst-%zu x",
+                                       nemesis->scenario->step_count + 1);
         index = command_line(nemesis, NEMESIS_PARTITION, text, SIZE_MAX, MS_NS);
         nemesis_name(nemesis, &nemesis->scenario->steps[index].action.ctl.via, leader);
     }

@@ -4,6 +4,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define RESTORED_MAX 5
 #define EPOCHS_MAX   4 /* of a run, so that its clusters have time to work */
@@ -107,11 +108,11 @@ static void draw_backup(struct nemesis *nemesis, size_t member)
 {
     const char *login = rng_chance(&nemesis->rng, 500000) ? "--user=" OPERATOR " " : "";
     const char *given = operator_login(nemesis);
-    login = given != NULL ? journal_text(nemesis->journal, "%s ", given) : login;
+    login = given != NULL ? text_printf(nemesis->journal->mem, "%s ", given) : login;
     bool of_etcd =
         journal_can(nemesis->journal, HAS_EXTENSIONS) && rng_chance(&nemesis->rng, 500000);
-    const char *text = journal_text(nemesis->journal, "%ssnapshot save %zu.db%s", login,
-                                    nemesis->scenario->step_count, of_etcd ? " --etcd-format" : "");
+    const char *text = text_printf(nemesis->journal->mem, "%ssnapshot save %zu.db%s", login,
+                                   nemesis->scenario->step_count, of_etcd ? " --etcd-format" : "");
     nemesis->backup = nemesis->recovery = draw_command(nemesis, text, SIZE_MAX);
     nemesis_name(nemesis, &nemesis->scenario->steps[nemesis->backup].action.ctl.via, member);
 }
@@ -151,17 +152,17 @@ static void draw_restore(struct nemesis *nemesis, uint64_t sound, bool restores_
     if (journal_can(nemesis->journal, HAS_EXTENSIONS) && rng_chance(&nemesis->rng, 333333)) {
         static const char *const formats[] = {"simple", "json", "fields", "table"};
         last = draw_command(nemesis,
-                            journal_text(nemesis->journal, "snapshot status %zu.db -w %s",
-                                         nemesis->backup, formats[rng_below(&nemesis->rng, 4)]),
+                            text_printf(nemesis->journal->mem, "snapshot status %zu.db -w %s",
+                                        nemesis->backup, formats[rng_below(&nemesis->rng, 4)]),
                             last);
     }
     for (uint64_t rest = set; rest != 0; rest &= rest - 1) {
         const struct member_spec *spec = &nemesis->scenario->members[__builtin_ctzll(rest)];
-        const char *text = journal_text(nemesis->journal,
-                                        "snapshot restore %zu.db --name=%s --data-dir=%s.%zu "
-                                        "--initial-advertise-peer-urls=%s %s",
-                                        nemesis->backup, spec->name, spec->name, nemesis->backup,
-                                        spec->peer_url, flags);
+        const char *text = text_printf(nemesis->journal->mem,
+                                       "snapshot restore %zu.db --name=%s --data-dir=%s.%zu "
+                                       "--initial-advertise-peer-urls=%s %s",
+                                       nemesis->backup, spec->name, spec->name, nemesis->backup,
+                                       spec->peer_url, flags);
         last = restores[__builtin_ctzll(rest)] = draw_command(nemesis, text, last);
     }
     last = draw_end(nemesis, ACTION_POWER_OFF, all, last, 0);
@@ -170,8 +171,8 @@ static void draw_restore(struct nemesis *nemesis, uint64_t sound, bool restores_
         struct action *a = draw_start(nemesis, member, last, draw_pause_ns(nemesis, 300));
         a->dir = DIR_HOST;
         a->dir_of = restores[member];
-        a->data = journal_text(nemesis->journal, "%s.%zu", nemesis->scenario->members[member].name,
-                               nemesis->backup);
+        a->data = text_printf(nemesis->journal->mem, "%s.%zu",
+                              nemesis->scenario->members[member].name, nemesis->backup);
         last = nemesis->recovery;
     }
     draw_returns(nemesis, all & ~set, 1);

@@ -7,6 +7,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define FILL_VALUE_BYTES 1000000
 #define FILL_ROOM        3 /* such values still fit into the WAL file when the attack begins */
@@ -31,10 +32,10 @@ static void append_to_wal(struct nemesis *nemesis, uint64_t values, int64_t dela
     nemesis_step(nemesis, NEMESIS_COMMANDS, ACTION_CTL, &index);
     scenario_step_calls(
         nemesis->scenario, index,
-        journal_text(nemesis->journal,
-                     "{Txn: {failure: [{request_put: {key: fill, value: {bytes: %d}}}]}, times: "
-                     "%llu, at-once: 2, timeout: 1s}",
-                     FILL_VALUE_BYTES, (unsigned long long)values),
+        text_printf(nemesis->journal->mem,
+                    "{Txn: {failure: [{request_put: {key: fill, value: {bytes: %d}}}]}, times: "
+                    "%llu, at-once: 2, timeout: 1s}",
+                    FILL_VALUE_BYTES, (unsigned long long)values),
         nemesis->mem);
     nemesis_after(nemesis, index, SIZE_MAX, delay_ns);
 }

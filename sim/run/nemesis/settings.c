@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "target/target.h"
 
 #define CHOICES_MAX 4
@@ -205,7 +206,7 @@ static void add_choice(struct nemesis *nemesis, const char *choice, struct flag_
     size_t before = flags->count;
     for (struct slice rest = slice_str(choice); rest.len > 0;) {
         struct slice value = slice_cut(&rest, ' ');
-        const char *name = journal_copy(nemesis->journal, slice_cut(&value, '='));
+        const char *name = text_copy_slice(nemesis->journal->mem, slice_cut(&value, '='));
         if (swarm_has_flag(nemesis->scenario, name) || conflicts(nemesis->scenario, name) ||
             slice_eq_str(avoid_flag(nemesis, name, value), "-")) {
             flags->count = before;
@@ -214,7 +215,7 @@ static void add_choice(struct nemesis *nemesis, const char *choice, struct flag_
         flags->items =
             mem_resize(nemesis->mem, flags->items, (flags->count + 1) * sizeof(struct flag));
         flags->items[flags->count++] =
-            (struct flag){.name = name, .value = journal_copy(nemesis->journal, value)};
+            (struct flag){.name = name, .value = text_copy_slice(nemesis->journal->mem, value)};
     }
 }
 

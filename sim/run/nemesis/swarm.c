@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "target/target.h"
 
 #define MEMBERS_SPARE    16 /* maximum number of members that `nemesis` can add */
@@ -52,8 +53,8 @@ static void add_spares(struct nemesis *nemesis, struct scenario *s)
     int64_t left = LEARNERS_MAX + (mean_ns != 0 ? s->until_ns / mean_ns + 2 : 0);
     left = left < MEMBERS_SPARE ? left : MEMBERS_SPARE;
     for (int n = 1; n < 250 && left > 0 && s->member_count < SCENARIO_MEMBERS_MAX; n++) {
-        const char *name = journal_text(nemesis->journal, "n%d", n);
-        const char *host = journal_text(nemesis->journal, "10.0.0.%d", n);
+        const char *name = text_printf(nemesis->journal->mem, "n%d", n);
+        const char *host = text_printf(nemesis->journal->mem, "10.0.0.%d", n);
         if (is_taken(s, name, host)) {
             continue;
         }
@@ -65,10 +66,10 @@ static void add_spares(struct nemesis *nemesis, struct scenario *s)
                                  .host = host,
                                  .peer_port = SCENARIO_PEER_PORT,
                                  .client_port = SCENARIO_CLIENT_PORT,
-                                 .peer_url = journal_text(nemesis->journal, "%s://%s:2380",
-                                                          scenario_scheme(s, TLS_MEMBERS), host),
-                                 .client_url = journal_text(nemesis->journal, "%s://%s:2379",
-                                                            scenario_scheme(s, TLS_ALL), host)};
+                                 .peer_url = text_printf(nemesis->journal->mem, "%s://%s:2380",
+                                                         scenario_scheme(s, TLS_MEMBERS), host),
+                                 .client_url = text_printf(nemesis->journal->mem, "%s://%s:2379",
+                                                           scenario_scheme(s, TLS_ALL), host)};
         left--;
     }
 }

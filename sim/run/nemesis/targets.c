@@ -10,6 +10,7 @@
  * The partition kind `burst`, the crash kinds `call` and `probe`, and `clients: true` need
  * members, and are rejected if a fault hits only instances. `aim` always waits for events of
  * members. */
+#include "base/text.h"
 #include "impl.h"
 
 #define INSTANCE_PPM 500000 /* share of the faults, if they may hit both */
@@ -30,7 +31,8 @@ static struct who leader_role(const struct nemesis *nemesis)
 {
     return (struct who){.kind = WHO_APP_LEADER,
                         .member = (size_t)(nemesis->app - nemesis->scenario->apps),
-                        .word = journal_text(nemesis->journal, "%s.leader", nemesis->app->name)};
+                        .word =
+                            text_printf(nemesis->journal->mem, "%s.leader", nemesis->app->name)};
 }
 
 size_t targets_leader(const struct nemesis *nemesis)

@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define BIT(n)              (UINT64_C(1) << (n))
 #define PROBES              16 /* of each kind in a run */
@@ -226,7 +227,7 @@ void traits_draw(struct nemesis *nemesis, struct buf *names)
                         (!t->needs_grpc || nemesis->journal->system->has_grpc_clients);
         if (possible && rng_below(&rng, t->one_in) == 0 &&
             t->draw(nemesis, &rng, nemesis->scenario)) {
-            buf_printf(names, "%s%s", names->len > 0 ? ", " : "", t->name);
+            buf_printf(names, "%s%s", text_comma(names->len), t->name);
         }
     }
 }

@@ -97,8 +97,8 @@ static void add_change(struct runbook *r, size_t index, struct runbook_change ch
     if (index < ROWS_SHOWN && (change.kind != CHANGE_FILE || command->changes.count == 1)) {
         struct row *row = journal_add_row(
             journal, ROW_PLAIN, COMMAND_NAME,
-            journal_text(journal, "command %zu %s%s", index + 1, change.what,
-                         change.is_uncertain ? ", or fails to: it gets no result" : ""));
+            text_printf(journal->mem, "command %zu %s%s", index + 1, change.what,
+                        change.is_uncertain ? ", or fails to: it gets no result" : ""));
         row->detail = command->changes.count == 1 ? runbook_command_title(journal, command) : NULL;
     }
 }
@@ -136,7 +136,8 @@ static size_t note_process(struct timeline *t, size_t member, enum change_kind k
     struct runbook *r = t->runbook;
     const size_t command = runbook_is_recording(r) ? command_of(r, member, NULL, kind) : NO_COMMAND;
     if (command != NO_COMMAND) {
-        const char *what = journal_text(t->journal, "%s %s", verb, t->members[member].spec->name);
+        const char *what =
+            text_printf(t->journal->mem, "%s %s", verb, t->members[member].spec->name);
         add_change(
             r, command,
             (struct runbook_change){
@@ -283,7 +284,7 @@ static void end_request(struct runbook *r, const struct watched_connection *c,
     const char *refusal = request_refusal(t, c, event);
     if (refusal != NULL) {
         record->refused_count++;
-        record->last_refusal = journal_text(t->journal, "%s: %s", change.what, refusal);
+        record->last_refusal = text_printf(t->journal->mem, "%s: %s", change.what, refusal);
         return;
     }
     const bool has_succeeded =

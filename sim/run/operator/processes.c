@@ -1,6 +1,7 @@
 /* Follows the processes of all machines, to know for each its login and its task of Ansible. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "child/process_events.h"
 #include "impl.h"
 #include "timeline/instances.h"
@@ -121,7 +122,7 @@ static void note_task(struct runbook *r, struct process *p, struct slice fields)
     } else if (record->attempts.count > 0) {
         record->attempts.items[record->attempts.count - 1].task_error =
             slice_eq_str(kind, "failure")
-                ? journal_text(t->journal, "[%s] %s: %s", host, name, last)
+                ? text_printf(t->journal->mem, "[%s] %s: %s", host, name, last)
                 : NULL;
     }
 }

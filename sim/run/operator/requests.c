@@ -32,10 +32,9 @@ static const struct {
 
 static bool has_url_of(struct slice text, const char *host, struct mem *mem)
 {
-    struct buf part = {.mem = mem};
-    buf_printf(&part, "//%s:", host != NULL ? host : "?");
-    const bool found = text_find(text, buf_cstr(&part)) >= 0;
-    buf_fini(&part);
+    char *part = text_printf(mem, "//%s:", host != NULL ? host : "?");
+    const bool found = text_find(text, part) >= 0;
+    mem_free(mem, part);
     return found;
 }
 
@@ -63,9 +62,9 @@ static void describe(struct timeline *t, struct runbook_change *change, enum cha
                                            [CHANGE_MOVE_LEADER] = {"moves the leadership to", ""}};
     change->kind = kind;
     change->member = member;
-    change->what = journal_text(t->journal, "%s %s%s", words[kind][0],
-                                member != SIZE_MAX ? t->members[member].spec->name : "a member",
-                                words[kind][1]);
+    change->what = text_printf(t->journal->mem, "%s %s%s", words[kind][0],
+                               member != SIZE_MAX ? t->members[member].spec->name : "a member",
+                               words[kind][1]);
 }
 
 static bool read_v2(struct timeline *t, const struct watched_connection *c,
@@ -156,11 +155,11 @@ bool request_change(struct timeline *t, const struct watched_connection *c,
     if (event->method == &client_snapshot) {
         change->kind = CHANGE_SNAPSHOT;
         change->member = runbook_member_on(t, c->server);
-        change->what = journal_text(t->journal, "takes a snapshot of %s", c->server->name);
+        change->what = text_printf(t->journal->mem, "takes a snapshot of %s", c->server->name);
         return true;
     }
     if (event->method == &client_defragment) {
-        change->what = journal_text(t->journal, "defragments %s", c->server->name);
+        change->what = text_printf(t->journal->mem, "defragments %s", c->server->name);
         return true;
     }
     ProtobufCMessage *request = NULL;
@@ -186,7 +185,7 @@ const char *request_refusal(struct timeline *t, const struct watched_connection 
     if (event->method == NULL) {
         const bool is_refused =
             !slice_starts_with(c->status, "2") && !slice_starts_with(c->status, "5");
-        return is_refused ? journal_text(t->journal, "HTTP status %s", app_shown(t, c->status))
+        return is_refused ? text_printf(t->journal->mem, "HTTP status %s", app_shown(t, c->status))
                           : NULL;
     }
     bool is_refused = event->status != GRPC_OK && (event->unprocessed || call_is_refused(&call));

@@ -1,5 +1,6 @@
 /* Records the snapshots that a runbook takes or tries to take, and when it writes data directories.
  */
+#include "base/text.h"
 #include "client/event.h"
 #include "cluster/backup_files.h"
 #include "impl.h"
@@ -47,10 +48,10 @@ void snapshot_note_event(struct runbook *r, const struct client_event *event)
 void snapshot_note_file(struct runbook *r, const struct task *task, size_t member, const char *path)
 {
     struct journal *journal = r->timeline->journal;
-    if (path_has_suffix(path, ".part")) {
+    if (text_ends_with(path, ".part")) {
         r->saving = task;
     }
-    if (member != SIZE_MAX && path_has_suffix(path, DATABASE_SUFFIX)) {
+    if (member != SIZE_MAX && text_ends_with(path, DATABASE_SUFFIX)) {
         const uint64_t inode = machine_disk_inode(task->machine, path + 1);
         if (inode > r->database_inodes[member]) {
             r->database_inodes[member] = inode;

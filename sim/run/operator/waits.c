@@ -1,6 +1,7 @@
 /* Finds out for what a runbook waits that has not exited in time, and what one leaves running. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "timeline/instances.h"
 
@@ -64,7 +65,7 @@ const char *waits_describe(const struct runbook *r)
     const struct process *p = r->programs.items[blocked];
     task = p->ansible_task != NULL ? p->ansible_task : task;
     if (task != NULL) {
-        return journal_text(t->journal, "its last task is [%s] %s", task->host, task->name);
+        return text_printf(t->journal->mem, "its last task is [%s] %s", task->host, task->name);
     }
     buf_printf(&text, "it waits for `%s`", p->text);
     if (p->login != NULL) {
@@ -82,9 +83,9 @@ void waits_note_leftover(const struct runbook *r)
     for (size_t i = r->programs.count; i-- > 0;) {
         const struct process *p = r->programs.items[i];
         if (!p->has_ended && p->login != NULL && p->task->state == TASK_RUNNING) {
-            const char *text = journal_text(
-                t->journal, "`%s` still runs on %s, and what it does later is not tested", p->text,
-                t->members[p->login->member].spec->name);
+            const char *text = text_printf(
+                t->journal->mem, "`%s` still runs on %s, and what it does later is not tested",
+                p->text, t->members[p->login->member].spec->name);
             journal_add_caveat(t->journal, CAVEAT_UNTESTED, text, 1);
             return;
         }

@@ -3,6 +3,7 @@
  * Archives are unpacked on their machine by its own tools. Only that takes time. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "cluster/backup_files.h"
 #include "phases/phases.h"
 
@@ -39,7 +40,7 @@ static int unpack(const struct unpacking *u, const struct left_file *archive, co
     static const struct env_var path = {"PATH", "/usr/local/bin:/usr/bin:/bin:/path"};
     const char *args[] = {"/bin/sh",     "-c",      unpack_script,    "unpack",
                           archive->path, directory, archive->unpacker};
-    struct task *task = task_new(u->machine, journal_text(journal, "unpack-%zu", u->count));
+    struct task *task = task_new(u->machine, text_printf(journal->mem, "unpack-%zu", u->count));
     const int64_t until_ns = journal_now(journal) + UNPACK_NS;
     (void)task_start(task, &(struct task_start){.external = true,
                                                 .args = args,
@@ -70,7 +71,7 @@ static void record_files(struct unpacking *u, const char *directory, const char 
         if (found->kind == LEFT_ARCHIVE && u->count < ARCHIVES_MAX &&
             (record->is_attempted || file.bytes <= ANY_ARCHIVE_BYTES ||
              slice_starts_with(slice_str(file.unpacker), "tar"))) {
-            const char *below = journal_text(journal, "/tmp/.quorate-unpacked-%zu", ++u->count);
+            const char *below = text_printf(journal->mem, "/tmp/.quorate-unpacked-%zu", ++u->count);
             const int code = unpack(u, found, below);
             if (code == 0) {
                 record_files(u, below, file.path);
@@ -100,7 +101,7 @@ void phase_survey_backups(const struct phase_host *host)
         }
         if (record->is_new_cluster && (journal->survey.serving & bit(m->index)) != 0) {
             record->members[m->index] = content_of_file(
-                journal, m->host, journal_text(journal, "%s" DATABASE_SUFFIX, m->data));
+                journal, m->host, text_printf(journal->mem, "%s" DATABASE_SUFFIX, m->data));
         }
         u.machine = m->host;
         u.member = m;

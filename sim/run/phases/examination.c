@@ -1,6 +1,7 @@
 #include "phases/examination.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/not_done.h"
 #include "journal/past_roles.h"
 #include "journal/rule_results.h"
@@ -24,7 +25,7 @@ static const char *names_of(struct journal *journal, uint64_t set)
     struct buf text = {.mem = journal->mem};
     for (size_t i = 0; i < journal->member_count; i++) {
         if ((set & bit(i)) != 0) {
-            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", journal->members[i].spec->name);
+            buf_printf(&text, "%s%s", text_comma(text.len), journal->members[i].spec->name);
         }
     }
     return buf_cstr(&text);
@@ -109,7 +110,7 @@ void phase_read_each_voter(const struct phase_host *host)
     for (size_t i = 0; i < t->member_count; i++) {
         if ((voters & bit(i)) != 0 && journal->members[i].reached &&
             rule_needs(journal, RULE_EXAMINED_READ, NEED_SOUND_LINKS, !has_bad_link(t, i))) {
-            requests[i] = final_request_new(t, journal_text(journal, "first-read.%zu", i + 1));
+            requests[i] = final_request_new(t, text_printf(journal->mem, "first-read.%zu", i + 1));
             requests[i]->kind = FINAL_READ;
             requests[i]->key = key_to_read(journal);
             /* The follower of a store may refuse reads. What it returns is checked all the same. */
@@ -141,8 +142,8 @@ void examination_report_reads(const struct phase_host *host, uint64_t serving)
     if (cured == 0) {
         return;
     }
-    const char *what = journal_text(
-        journal, "%s served no linearizable read for %llds after the timeline",
+    const char *what = text_printf(
+        journal->mem, "%s served no linearizable read for %llds after the timeline",
         names_of(journal, cured), (long long)(final_request_limit_ns(host->timeline) / SEC_NS));
     size_t leader = leader_at(journal, record->silent_until_ns);
     const struct breach breach = {
@@ -304,7 +305,7 @@ static void remove_isolated(struct examiner *e, uint64_t isolated)
     const struct member_view *m =
         &journal->members[__builtin_ctzll((isolated & e->leader) != 0 ? e->leader : isolated)];
     journal_add_row(journal, ROW_STORY, "settle",
-                    journal_text(journal, "removes %s", m->spec->name));
+                    text_printf(journal->mem, "removes %s", m->spec->name));
     journal->examination.removal_ns = journal_now(journal);
     e->request->removed = m->id;
     require(e, FINAL_REMOVE, e->quorum);
@@ -319,9 +320,9 @@ static void examine_quorum(struct examiner *e, uint64_t quorum, bool is_last)
     bool is_failover = (quorum & e->leader) == 0;
     e->quorum = quorum;
     if (others != 0) {
-        journal_add_row(
-            journal, ROW_STORY, "settle",
-            journal_text(journal, "isolates %s for a write and a read", names_of(journal, others)));
+        journal_add_row(journal, ROW_STORY, "settle",
+                        text_printf(journal->mem, "isolates %s for a write and a read",
+                                    names_of(journal, others)));
         isolate_rest(e->timeline, quorum);
         e->request->key = plan->read_keys == NULL ? UNUSED_KEY : is_failover ? FAILOVER_KEY : LABEL;
         int64_t isolated_ns = journal_now(journal);

@@ -8,6 +8,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/holdings.h"
 #include "pb/rpc.pb-c.h"
 #include "phases/request.h"
@@ -122,7 +123,7 @@ static bool send_request(const struct waiting *w, enum final_kind kind, const ch
 static Etcdserverpb__RangeResponse *read_prefix(const struct waiting *w, struct slice prefix)
 {
     const struct call_log *log = &w->journal->calls;
-    if (!send_request(w, FINAL_READ_PREFIX, journal_copy(w->journal, prefix))) {
+    if (!send_request(w, FINAL_READ_PREFIX, text_copy_slice(w->journal->mem, prefix))) {
         return NULL;
     }
     for (size_t i = log->calls.count; i-- > 0;) {
@@ -274,7 +275,7 @@ static size_t begin_outage(const struct waiting *w, uint64_t instances)
     }
     struct fault *fault =
         journal_add_fault(w->journal, OUTAGE_LABEL, "partition", buf_cstr(&names));
-    fault->title = journal_text(w->journal, "final outage: isolate %s", fault->target);
+    fault->title = text_printf(w->journal->mem, "final outage: isolate %s", fault->target);
     journal_add_row(w->journal, ROW_PLAIN, "settle", fault->title);
     visit_links(w->t, instances, block);
     return w->journal->faults.count - 1;
@@ -324,11 +325,12 @@ static bool compact(const struct waiting *w)
         newest != NULL && newest->header != NULL ? newest->header->revision : 0;
     pb_free(w->t->mem, (void *)newest);
     if (revision == 0 ||
-        !send_request(w, FINAL_COMPACT, journal_text(w->journal, "%lld", revision))) {
+        !send_request(w, FINAL_COMPACT, text_printf(w->journal->mem, "%lld", revision))) {
         return false;
     }
-    journal_add_row(w->journal, ROW_PLAIN, "settle",
-                    journal_text(w->journal, "final outage: compact at revision %lld", revision));
+    journal_add_row(
+        w->journal, ROW_PLAIN, "settle",
+        text_printf(w->journal->mem, "final outage: compact at revision %lld", revision));
     pass_time(w, LOOK_AGAIN_NS); /* for the other members */
     return true;
 }

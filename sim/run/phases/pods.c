@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/pods.h"
 #include "journal/rule_results.h"
 #include "phases/phases.h"
@@ -79,8 +80,8 @@ void phase_await_pods(const struct phase_host *host)
     if (pods_have_split(t->pods) && !all_serve(t)) {
         return;
     }
-    if (goes_on(t) && pods_check(t, journal_text(journal, "%llds after all faults have ended",
-                                                 (long long)(waited_ns / SEC_NS)))) {
+    if (goes_on(t) && pods_check(t, text_printf(journal->mem, "%llds after all faults have ended",
+                                                (long long)(waited_ns / SEC_NS)))) {
         rule_held(journal, RULE_POD_SERVES);
         journal->pods->have_all_served = true;
         pods_note_late_recovery(t->pods);
@@ -101,8 +102,8 @@ void phase_count_clusters(const struct phase_host *host)
     }
     if (second != NULL) {
         const char *text =
-            journal_text(journal, "%s has started a second cluster, which has served clients",
-                         journal->members[second->member].spec->name);
+            text_printf(journal->mem, "%s has started a second cluster, which has served clients",
+                        journal->members[second->member].spec->name);
         rule_broken(journal, RULE_POD_ONE_CLUSTER,
                     (struct breach){.text = text, .members = bit(second->member)})
             ->time_ns = second->served_ns;

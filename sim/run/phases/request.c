@@ -1,6 +1,7 @@
 #include "phases/request.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/command.h"
 #include "phases/phases.h"
 
@@ -22,7 +23,8 @@ static void on_response(struct task *task, void *data)
         request->failures++;
         request->was_refused =
             last != NULL && last->end == CALL_END_ERROR && last->status == GRPC_FAILED_PRECONDITION;
-        request->error = journal_copy(journal, last_lines_of(task_output(task, ENV_STDERR), 1));
+        request->error =
+            text_copy_slice(journal->mem, last_lines_of(task_output(task, ENV_STDERR), 1));
         engine_set(journal->engine, &request->due, journal_now(journal) + RETRY_NS);
     }
 }
@@ -41,7 +43,7 @@ static size_t write_command(const struct final_request *request, const char **wo
         words[count++] = is_put ? "put" : "del";
         words[count++] = request->key;
         if (is_put) {
-            words[count++] = journal_text(journal, "%zu", request->attempts);
+            words[count++] = text_printf(journal->mem, "%zu", request->attempts);
         }
         break;
     case FINAL_READ:
@@ -62,13 +64,13 @@ static size_t write_command(const struct final_request *request, const char **wo
     case FINAL_CHANGE:
         words[count++] = "member";
         words[count++] = "update";
-        words[count++] = journal_text(journal, "%llx", (unsigned long long)m->id);
-        words[count++] = journal_text(journal, "--peer-urls=%s", settle_peer_url(t, m));
+        words[count++] = text_printf(journal->mem, "%llx", (unsigned long long)m->id);
+        words[count++] = text_printf(journal->mem, "--peer-urls=%s", settle_peer_url(t, m));
         break;
     case FINAL_REMOVE:
         words[count++] = "member";
         words[count++] = "remove";
-        words[count++] = journal_text(journal, "%llx", (unsigned long long)request->removed);
+        words[count++] = text_printf(journal->mem, "%llx", (unsigned long long)request->removed);
         break;
     }
     return count;
@@ -91,7 +93,7 @@ static void attempt(struct engine_event *event)
     const char *password = root_password(
         &t->journal->calls, MAX(t->settle_tries, (size_t)1) - 1 + request->failures, t->mem);
     if (password != NULL) {
-        words[count++] = journal_text(t->journal, "--user=root:%s", password);
+        words[count++] = text_printf(t->journal->mem, "--user=root:%s", password);
     }
     count += write_command(request, words + count);
     const struct task_start start = {.args = words,

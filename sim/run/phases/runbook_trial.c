@@ -1,6 +1,7 @@
 /* Tests the cluster that a runbook has left, with a put at each voter and a reboot of each member.
  * That of pods gets only the puts. The results are in journal.runbook. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "hosts/reboot.h"
 #include "journal/exit_output.h"
 #include "journal/incident.h"
@@ -66,12 +67,12 @@ static const char *changed_settings(struct mem *mem, const struct flag_list *bef
     for (const struct flag *f = after->items; f < after->items + after->count; f++) {
         const char *earlier = value_of(before, f->name);
         if (!is_for_one_start(f->name) && (earlier == NULL || strcmp(earlier, f->value) != 0)) {
-            buf_printf(&text, "%s%s=%s", text.len > 0 ? ", " : "", f->name, f->value);
+            buf_printf(&text, "%s%s=%s", text_comma(text.len), f->name, f->value);
         }
     }
     for (const struct flag *f = before->items; f < before->items + before->count; f++) {
         if (!is_for_one_start(f->name) && value_of(after, f->name) == NULL) {
-            buf_printf(&text, "%sthe default of %s", text.len > 0 ? ", " : "", f->name);
+            buf_printf(&text, "%sthe default of %s", text_comma(text.len), f->name);
         }
     }
     return text.len > 0 ? buf_cstr(&text) : NULL;
@@ -160,20 +161,20 @@ static bool reboot(const struct phase_host *host, struct host *machine, struct m
     }
     if (booted.rival != NULL) {
         r->result = REBOOT_RIVAL_UNIT;
-        r->error = journal_text(journal, "%s is enabled", booted.rival);
+        r->error = text_printf(journal->mem, "%s is enabled", booted.rival);
     } else if (r->result == REBOOT_DOWN && !booted.has_member) {
         r->result = REBOOT_NOT_ENABLED;
     } else if (journal->exits.count > exits) {
         const char *cause = survey_hindrance(&host->timeline->members[r->member]);
-        r->error = journal_text(journal, "etcd exits with code %d: %s", m->exit_code,
-                                cause != NULL ? cause : logged_last(journal->mem, m, 1));
+        r->error = text_printf(journal->mem, "etcd exits with code %d: %s", m->exit_code,
+                               cause != NULL ? cause : logged_last(journal->mem, m, 1));
     } else if (r->result == REBOOT_DOWN) {
         r->error = "the unit fails before it executes etcd";
     }
     r->new_settings = changed_settings(journal->mem, &before.flags, &m->flags);
     if (strcmp(version, version_of(host->timeline, r->member)) != 0) {
-        r->new_settings = journal_text(journal, "%s in place of %s",
-                                       version_of(host->timeline, r->member), version);
+        r->new_settings = text_printf(journal->mem, "%s in place of %s",
+                                      version_of(host->timeline, r->member), version);
     }
     return true;
 }

@@ -1,5 +1,6 @@
 /* The phases with which every run follows its timeline. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "phases/phases.h"
 
@@ -57,10 +58,10 @@ void phase_settle(const struct phase_host *host)
     bool exempted = t->s->unbounded && t->beyond_budget;
     if (journal->settle.timed_out && !exempted) {
         const char *text =
-            journal_text(journal,
-                         "the cluster did not recover within %llds after all faults had ended\n"
-                         "%s",
-                         (long long)(settle_limit_ns(t) / SEC_NS), settle_awaited(t));
+            text_printf(journal->mem,
+                        "the cluster did not recover within %llds after all faults had ended\n"
+                        "%s",
+                        (long long)(settle_limit_ns(t) / SEC_NS), settle_awaited(t));
         rule_broken(journal, RULE_SETTLE, (struct breach){.text = text});
     }
 }

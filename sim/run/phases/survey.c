@@ -87,7 +87,7 @@ static void warn_of_unknown_variables(const struct timeline *t)
     size_t members = 0;
     for (const struct member *m = t->members; m < t->members + t->member_count; m++) {
         if (m->view->running && add_unknown_variables(t->journal, m, &names)) {
-            buf_printf(&text, "%s%s", members++ > 0 ? ", " : "", m->spec->name);
+            buf_printf(&text, "%s%s", text_comma(members++), m->spec->name);
         }
     }
     if (members == 0) {

@@ -2,6 +2,7 @@
 #include <ctype.h>
 
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/exit_output.h"
 #include "pods/container.h"
@@ -58,8 +59,8 @@ static void on_line(struct task *task, struct slice line, void *data)
 
 const char *pod_tail(struct pod *pod)
 {
-    return journal_copy(pod->t->journal,
-                        last_lines_of(slice_str(buf_cstr(&pod->tail)), TAIL_LINES));
+    return text_copy_slice(pod->t->journal->mem,
+                           last_lines_of(slice_str(buf_cstr(&pod->tail)), TAIL_LINES));
 }
 
 static struct pod_task *make_task(struct pod_command *command)
@@ -67,7 +68,7 @@ static struct pod_task *make_task(struct pod_command *command)
     const struct pod *pod = command->pod;
     struct timeline *t = pod->t;
     struct instance_view *view = mem_zalloc(t->mem, 1, sizeof(*view));
-    view->name = journal_text(t->journal, "%s %s", pod->m->spec->name, command->role);
+    view->name = text_printf(t->journal->mem, "%s %s", pod->m->spec->name, command->role);
     *PUSH(t, t->journal->pod_commands) = view;
     struct pod_task *made = mem_zalloc(t->mem, 1, sizeof(*made));
     made->task = task_new(pod->m->host, view->name);
@@ -89,9 +90,9 @@ static struct pod_task *idle_task(struct pod_command *command)
     }
     pods_omit(
         t->pods, "processes",
-        journal_text(t->journal,
-                     "%d runs of the %s have left processes behind; let it wait for its children",
-                     TASKS_MAX, command->role));
+        text_printf(t->journal->mem,
+                    "%d runs of the %s have left processes behind; let it wait for its children",
+                    TASKS_MAX, command->role));
     command->task = NULL;
     pod_command_signal(command, SIGNAL_KILL);
     return command->tasks.items[0];
@@ -138,6 +139,6 @@ void pod_command_note_end(struct pod_command *command, const struct task *task)
 
 const char *pod_exit_words(const struct pod *pod, int code)
 {
-    return journal_text(pod->t->journal, code >= 0 ? "with code %d" : "by signal %d",
-                        code >= 0 ? code : -code);
+    return text_printf(pod->t->journal->mem, code >= 0 ? "with code %d" : "by signal %d",
+                       code >= 0 ? code : -code);
 }

@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include "base/text.h"
 #include "cluster/scripts.h"
 #include "fault/installed_files.h"
 #include "pod_files.h"
@@ -58,10 +59,10 @@ static void prepare_of_chart(struct pod *pod, const struct manifest_container *c
     if (image != NULL && !files->setup->has_true_owners && files->first_user != 0 &&
         !container->has_read_only_root) {
         journal_add_caveat(journal, CAVEAT_UNTESTED,
-                           journal_text(journal,
-                                        "the container %s could write every file of its image; "
-                                        "unpack %s as root to keep the owners",
-                                        container->name, image->path),
+                           text_printf(journal->mem,
+                                       "the container %s could write every file of its image; "
+                                       "unpack %s as root to keep the owners",
+                                       container->name, image->path),
                            1);
     }
 }

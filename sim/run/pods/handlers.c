@@ -2,6 +2,7 @@
  *
  * As with containerd, a chart's command is done when its first process has exited and its output is
  * closed. Its other processes run until the container ends. */
+#include "base/text.h"
 #include "impl.h"
 #include "pods/net_probe.h"
 #include "timeline/instances.h"
@@ -42,17 +43,17 @@ static void on_response(void *data, const char *failure)
 {
     struct pod_handler *handler = data;
     struct journal *journal = handler->command.pod->t->journal;
-    report(handler, failure != NULL ? journal_text(journal, "fails: %s", failure) : NULL, 0);
+    report(handler, failure != NULL ? text_printf(journal->mem, "fails: %s", failure) : NULL, 0);
 }
 
 static const char *exit_failure(const struct pod_command *command, int code)
 {
     struct timeline *t = command->pod->t;
     if (command->last_line.len == 0) {
-        return journal_text(t->journal, "exits %s", pod_exit_words(command->pod, code));
+        return text_printf(t->journal->mem, "exits %s", pod_exit_words(command->pod, code));
     }
-    return journal_text(t->journal, "exits %s: %s", pod_exit_words(command->pod, code),
-                        app_shown(t, buf_slice(&command->last_line)));
+    return text_printf(t->journal->mem, "exits %s: %s", pod_exit_words(command->pod, code),
+                       app_shown(t, buf_slice(&command->last_line)));
 }
 
 static void finish_command(struct pod_command *command, const struct task *task, int code)

@@ -207,7 +207,7 @@ struct net_probe *net_probe_new(struct pod *pod, const char *name)
     struct timeline *t = pod->t;
     struct net_probe *probe = mem_zalloc(t->mem, 1, sizeof(*probe));
     struct task *task = task_new(
-        pod->m->host, journal_text(t->journal, "kubelet of %s: %s", pod->m->spec->name, name));
+        pod->m->host, text_printf(t->journal->mem, "kubelet of %s: %s", pod->m->spec->name, name));
     task->hidden = true;
     probe->pod = pod;
     probe->network = pod_network_of(t->platform);

@@ -1,16 +1,16 @@
 /* The address of each pod, its resolver, and the names by which URLs mean it. */
 #include "base/each.h"
+#include "base/text.h"
 #include "network_state.h"
 
 const char *network_text(struct pod_network *network, const char *format, ...)
 {
-    struct buf text = {.mem = network->t->mem};
     va_list args;
     va_start(args, format);
-    buf_vprintf(&text, format, args);
+    char *text = text_vprintf(network->t->mem, format, args);
     va_end(args);
-    const char *shared = journal_shared(network->t->journal, buf_slice(&text));
-    buf_fini(&text);
+    const char *shared = journal_shared(network->t->journal, slice_str(text));
+    mem_free(network->t->mem, text);
     return shared;
 }
 

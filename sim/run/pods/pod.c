@@ -1,6 +1,7 @@
 /* The life of one pod: its containers, their restarts with back-off, and its deletion. */
 #include <ctype.h>
 
+#include "base/text.h"
 #include "impl.h"
 #include "journal/exit_output.h"
 #include "pods/container.h"
@@ -104,7 +105,8 @@ static void on_post_start_done(struct pod_handler *handler, const char *failure)
     if (failure == NULL) {
         pod_probes_begin(pod);
     } else {
-        pod_restart_container(pod, journal_text(pod->t->journal, "its postStart hook %s", failure),
+        pod_restart_container(pod,
+                              text_printf(pod->t->journal->mem, "its postStart hook %s", failure),
                               pod->manifest->grace_ns);
     }
 }
@@ -155,9 +157,9 @@ static int64_t backoff_ns(size_t exits)
 
 const char *pod_container_words(const struct pod *pod)
 {
-    return pod_initializes(pod)
-               ? journal_text(pod->t->journal, "its init container %s", pod_container(pod)->name)
-               : "its command";
+    return pod_initializes(pod) ? text_printf(pod->t->journal->mem, "its init container %s",
+                                              pod_container(pod)->name)
+                                : "its command";
 }
 
 static void follow_policy(struct pod *pod)
@@ -171,14 +173,14 @@ static void follow_policy(struct pod *pod)
         pod->short_life_ns = life_ns;
     }
     if (policy == POLICY_NEVER || (policy == POLICY_ON_FAILURE && task->exit_code == 0)) {
-        pod_tell(pod, journal_text(journal, "its command exits %s, and is not restarted",
-                                   pod_exit_words(pod, task->exit_code)));
+        pod_tell(pod, text_printf(journal->mem, "its command exits %s, and is not restarted",
+                                  pod_exit_words(pod, task->exit_code)));
         set_state(pod, POD_ENDED);
         return;
     }
-    pod_tell(pod, journal_text(journal, "%s exits %s, and restarts in %llds",
-                               pod_container_words(pod), pod_exit_words(pod, task->exit_code),
-                               (long long)(backoff_ns(pod->exits) / SEC_NS)));
+    pod_tell(pod, text_printf(journal->mem, "%s exits %s, and restarts in %llds",
+                              pod_container_words(pod), pod_exit_words(pod, task->exit_code),
+                              (long long)(backoff_ns(pod->exits) / SEC_NS)));
     set_state(pod, POD_WAITS);
     pods_schedule(pod->t, &pod->due, backoff_ns(pod->exits), on_start_due);
 }
@@ -304,9 +306,9 @@ static void on_pre_stop_done(struct pod_handler *handler, const char *failure)
     struct pod *pod = handler->command.pod;
     const char *name = pod->t->pods->chart != NULL ? "preStop hook" : "--pre-stop command";
     if (failure != NULL) {
-        pod_tell(pod, journal_text(pod->t->journal, "its %s %s", name, failure));
+        pod_tell(pod, text_printf(pod->t->journal->mem, "its %s %s", name, failure));
         journal_add_caveat(pod->t->journal, CAVEAT_UNFINISHED,
-                           journal_text(pod->t->journal, "a %s has failed", name), 1);
+                           text_printf(pod->t->journal->mem, "a %s has failed", name), 1);
     }
     send_sigterm(pod);
 }
@@ -315,10 +317,10 @@ static void on_stop_too_long(struct engine_event *event)
 {
     struct pod *pod = container_of(event, struct pod, due);
     pods_omit(pod->t->pods, "delay",
-              journal_text(pod->t->journal,
-                           "%s has not stopped after %lld minutes; render the chart with a shorter "
-                           "terminationGracePeriodSeconds",
-                           pod->m->spec->name, (long long)(STOP_MAX_NS / MIN_NS)));
+              text_printf(pod->t->journal->mem,
+                          "%s has not stopped after %lld minutes; render the chart with a shorter "
+                          "terminationGracePeriodSeconds",
+                          pod->m->spec->name, (long long)(STOP_MAX_NS / MIN_NS)));
     pod->t->journal->stopping = pod->t->journal->halted = true;
 }
 
@@ -341,7 +343,8 @@ static void terminate(struct pod *pod, int64_t grace_ns)
 void pod_restart_container(struct pod *pod, const char *reason, int64_t grace_ns)
 {
     pod->kill_reason = reason;
-    pod_tell(pod, journal_text(pod->t->journal, "its container is stopped, because %s", reason));
+    pod_tell(pod,
+             text_printf(pod->t->journal->mem, "its container is stopped, because %s", reason));
     pod_set_ready(pod, false);
     terminate(pod, grace_ns);
 }

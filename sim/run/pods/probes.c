@@ -1,4 +1,5 @@
 /* When the probes of a container run, and what follows from their results. */
+#include "base/text.h"
 #include "impl.h"
 
 static const char *const names[POD_PROBE_KINDS] = {[POD_PROBE_STARTUP] = "startup probe",
@@ -19,7 +20,8 @@ static bool is_given(const struct pod_probe *probe)
 static const char *failure_of(const struct pod_probe *probe)
 {
     const struct pod *pod = probe->handler.command.pod;
-    return journal_text(pod->t->journal, "its %s %s", names[probe - pod->probes], probe->failure);
+    return text_printf(pod->t->journal->mem, "its %s %s", names[probe - pod->probes],
+                       probe->failure);
 }
 
 static void on_period(struct engine_event *event)
@@ -89,7 +91,7 @@ static void on_result(struct pod_handler *handler, const char *failure)
     }
     if (probe == &pod->probes[POD_PROBE_READINESS]) {
         if (pod->is_ready && failure != NULL) {
-            pod_tell(pod, journal_text(pod->t->journal, "is not ready: %s", failure_of(probe)));
+            pod_tell(pod, text_printf(pod->t->journal->mem, "is not ready: %s", failure_of(probe)));
         }
         pod_set_ready(pod, failure == NULL);
     } else if (failure != NULL) {

@@ -2,6 +2,7 @@
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/text.h"
 #include "cluster/tls.h"
 #include "impl.h"
 #include "pods/container.h"
@@ -25,7 +26,7 @@ static const char *list_peers(struct timeline *t)
 
 static const char *count_replicas(struct timeline *t)
 {
-    return journal_text(t->journal, "%d", __builtin_popcountll(t->pods->replicas));
+    return text_printf(t->journal->mem, "%d", __builtin_popcountll(t->pods->replicas));
 }
 
 /* The variables for which $(NAME) can stand. */
@@ -122,12 +123,12 @@ static void add_for_start_command(struct pod *pod)
     set_default(pod, "QUORATE_DIR", TASK_OWN_DIR);
     set_default(pod, "QUORATE_PEER_URL", spec->peer_url);
     set_default(pod, "QUORATE_CLIENT_URL",
-                journal_text(journal, "%s://%s:%d",
-                             journal_clients_have_tls(journal) ? "https" : "http", host,
-                             (int)spec->client_port));
+                text_printf(journal->mem, "%s://%s:%d",
+                            journal_clients_have_tls(journal) ? "https" : "http", host,
+                            (int)spec->client_port));
     set_default(pod, "QUORATE_PEERS", list_peers(t));
     set_default(pod, "QUORATE_REPLICAS", count_replicas(t));
-    set_default(pod, "QUORATE_REVISION", journal_text(journal, "%u", t->pods->revision));
+    set_default(pod, "QUORATE_REVISION", text_printf(journal->mem, "%u", t->pods->revision));
     if (t->s->pod_domain != NULL) {
         set_default(pod, "QUORATE_DOMAIN", t->s->pod_domain);
     }
@@ -198,16 +199,16 @@ const char *pod_field_value(struct pod *pod, enum pod_field field)
     struct journal *journal = pod->t->journal;
     switch (field) {
     case POD_FIELD_NAME: return pod->m->spec->name;
-    case POD_FIELD_ORDINAL: return journal_text(journal, "%zu", pod->ordinal);
+    case POD_FIELD_ORDINAL: return text_printf(journal->mem, "%zu", pod->ordinal);
     case POD_FIELD_UID:
-        return journal_text(journal, "%04zx%04x-0000-4000-8000-000000000000", pod->ordinal,
-                            pod->generation & 0xffff);
+        return text_printf(journal->mem, "%04zx%04x-0000-4000-8000-000000000000", pod->ordinal,
+                           pod->generation & 0xffff);
     case POD_FIELD_ADDRESS: return pod->address;
-    case POD_FIELD_NODE_NAME: return journal_text(journal, "node-%zu", pod->ordinal);
+    case POD_FIELD_NODE_NAME: return text_printf(journal->mem, "node-%zu", pod->ordinal);
     case POD_FIELD_TLS_CA: return cluster_tls_texts(&pod->t->cluster, pod->m).authorities;
     case POD_FIELD_TLS_CERTIFICATE: return cluster_tls_texts(&pod->t->cluster, pod->m).certificate;
     case POD_FIELD_TLS_KEY: return cluster_tls_texts(&pod->t->cluster, pod->m).key;
-    case POD_FIELD_NODE_ADDRESS: return journal_text(journal, "10.255.0.%zu", pod->ordinal + 1);
+    case POD_FIELD_NODE_ADDRESS: return text_printf(journal->mem, "10.255.0.%zu", pod->ordinal + 1);
     default: return "";
     }
 }

@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "cluster/scripts.h"
 #include "pod_files.h"
 
@@ -27,9 +28,7 @@ static const struct manifest_volume *find_volume(const struct manifest *manifest
 
 static const char *joined(struct mem *mem, const char *directory, const char *name)
 {
-    struct buf path = {.mem = mem};
-    buf_printf(&path, "%s/%s", directory, name);
-    return buf_cstr(&path);
+    return text_printf(mem, "%s/%s", directory, name);
 }
 
 static void provide_files(struct pod *pod, const struct manifest_volume *own)
@@ -134,13 +133,13 @@ static void lose_data(struct pod *pod)
                                "loses its data with its claim");
         return;
     }
-    const char *cause = pod->files->loss = journal_text(
-        journal, "/%s is %s", pod->m->data,
+    const char *cause = pod->files->loss = text_printf(
+        journal->mem, "/%s is %s", pod->m->data,
         volume != NULL ? places[volume->kind] : "in no volume, and goes with its container");
     journal_add_member_row(journal, ROW_PLAIN, ROW_SAYS_OTHER, pod->m->index,
-                           journal_text(journal, "loses its data: %s", cause));
+                           text_printf(journal->mem, "loses its data: %s", cause));
     journal_add_caveat(journal, CAVEAT_UNFINISHED,
-                       journal_text(journal, "a pod has lost its data: %s", cause), 1);
+                       text_printf(journal->mem, "a pod has lost its data: %s", cause), 1);
 }
 
 const char *pod_data_loss(const struct pod *pod)
@@ -157,7 +156,7 @@ static void locate_data(struct pod *pod)
         files->has_data = false;
     } else if (m->view->ever_started && m->started_ns >= MAX(files->located_ns, m->loaded_ns)) {
         const char *name =
-            machine_volume_at(m->host, journal_text(pod->t->journal, "%s/member", m->data));
+            machine_volume_at(m->host, text_printf(pod->t->journal->mem, "%s/member", m->data));
         files->located_ns = m->started_ns + 1;
         files->has_data = true;
         files->data_volume = name != NULL ? find_volume(pod->manifest, name) : NULL;

@@ -123,8 +123,8 @@ static const char *why_unfit(struct run *run, const struct scenario *s, bool is_
     const struct step *step = &s->steps[added->kept.count];
     const struct trigger *trigger = &step->trigger;
     if (s->member_count != run->s->member_count) {
-        return journal_text(run->journal, "the last member that can be added is %s",
-                            run->s->members[run->s->member_count - 1].name);
+        return text_printf(run->journal->mem, "the last member that can be added is %s",
+                           run->s->members[run->s->member_count - 1].name);
     }
     if (trigger->kind != TRIGGER_AT && !(is_asked && trigger->kind == TRIGGER_WHEN)) {
         return "the step runs at once, so it cannot have a trigger";
@@ -140,12 +140,12 @@ static const char *why_unfit(struct run *run, const struct scenario *s, bool is_
     }
     const struct member_spec *copied = copied_member(run->s, &step->action);
     if (copied != NULL && !copied->startable) {
-        return journal_text(run->journal, "%s has no disk, because no machine has its peer URL",
-                            copied->name);
+        return text_printf(run->journal->mem, "%s has no disk, because no machine has its peer URL",
+                           copied->name);
     }
     if (takes_used_address(run, &step->action)) {
-        return journal_text(run->journal, "%s is the address of another machine",
-                            step->action.address);
+        return text_printf(run->journal->mem, "%s is the address of another machine",
+                           step->action.address);
     }
     if (is_kept(step) && added->kept.count == KEPT_MAX) {
         return "too many steps have had `as` or `host`, or have added a member";

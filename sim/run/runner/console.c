@@ -32,7 +32,8 @@ static void add_step(struct console *c, struct slice key, const char *value)
     struct run *run = c->run;
     struct buf errors = {.mem = run->mem};
     key.len -= key.ptr[key.len - 1] == ':';
-    const char *keys = journal_text(run->journal, "%s: %s", journal_copy(run->journal, key), value);
+    const char *keys =
+        text_printf(run->journal->mem, "%s: %s", text_copy_slice(run->journal->mem, key), value);
     size_t index = added_steps_add(run, keys, false, &errors);
     if (index != SIZE_MAX) {
         step_fire(run->timeline, index);
@@ -45,7 +46,7 @@ static void take_line(struct console *c, struct slice line)
 {
     struct run *run = c->run;
     struct slice word = text_word(&line);
-    const char *rest = journal_copy(run->journal, text_trim(line));
+    const char *rest = text_copy_slice(run->journal->mem, text_trim(line));
     struct buf text = {.mem = run->mem};
     int64_t sleep_ns = 0;
     nemesis_scenario(run->nemesis)->until_given = true;
@@ -58,7 +59,7 @@ static void take_line(struct console *c, struct slice line)
     } else if (slice_eq_str(word, "save") && *rest != '\0') {
         run_write(run, run->journal->options.console->build, &text);
         if (run->journal->options.console->save(rest, &text) == 0) {
-            say(c, journal_text(run->journal, "saved as %s\n", rest));
+            say(c, text_printf(run->journal->mem, "saved as %s\n", rest));
         }
     } else if (slice_eq_str(word, "help") || slice_eq_str(word, "save") ||
                slice_eq_str(word, "sleep")) {
@@ -86,7 +87,8 @@ static bool show_rows(struct console *c)
             format_time(run->journal, row->time_ns, &line);
             buf_printf(&line, "  %-8s ", row->who);
             format_names(run->journal, row->text, &line);
-            buf_printf(&line, "\n%s%s", journal_copy(run->journal, text_trim(slice_str(more))),
+            buf_printf(&line, "\n%s%s",
+                       text_copy_slice(run->journal->mem, text_trim(slice_str(more))),
                        *more != '\0' ? "\n" : "");
             say(c, buf_cstr(&line));
         }
@@ -128,9 +130,9 @@ void console_begin(struct run *run)
     platform_real_url(run->platform, buf_cstr(&endpoints), &real);
     const struct tls_files *files = &run->platform->client_files;
     if (files->key != NULL) {
-        say(c, journal_text(run->journal, "ETCDCTL_CACERT=%s\nETCDCTL_CERT=%s\nETCDCTL_KEY=%s",
-                            files->authorities, files->certificate, files->key));
+        say(c, text_printf(run->journal->mem, "ETCDCTL_CACERT=%s\nETCDCTL_CERT=%s\nETCDCTL_KEY=%s",
+                           files->authorities, files->certificate, files->key));
     }
-    say(c, journal_text(run->journal, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
+    say(c, text_printf(run->journal->mem, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
     engine_set(run->engine, &c->look, journal_now(run->journal));
 }

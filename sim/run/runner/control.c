@@ -185,9 +185,9 @@ void control_take(struct run *run, struct app_process *process, struct task_ques
     if (process->view->asked_steps++ < INSTANCE_LINES_KEPT) {
         bool is_refused = q->status != STATUS_PENDING && q->status != STATUS_DONE;
         journal_add_row(run->journal, is_refused ? ROW_PLAIN : ROW_STORY, process->view->name,
-                        journal_text(run->journal, "asks for `%s`%s",
-                                     app_shown(run->timeline, buf_slice(&line)),
-                                     is_refused ? ", which is refused" : ""));
+                        text_printf(run->journal->mem, "asks for `%s`%s",
+                                    app_shown(run->timeline, buf_slice(&line)),
+                                    is_refused ? ", which is refused" : ""));
     }
     buf_fini(&line);
 }

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "runner/runner.h"
 
 #define EXPORT_SECONDS_MAX 60
@@ -55,11 +56,10 @@ static time_t adopt_files(const struct unlisted *u, const char *name, struct per
     }
     if (S_ISDIR(status.st_mode)) {
         for (const char *const *child = outdir_list(u->dir, name); *child != NULL; child++) {
-            struct buf path = {.mem = u->mem};
-            buf_printf(&path, "%s/%s", name, *child);
-            const time_t time = adopt_files(u, buf_cstr(&path), written, ownership);
+            char *path = text_printf(u->mem, "%s/%s", name, *child);
+            const time_t time = adopt_files(u, path, written, ownership);
             newest = MAX(newest, time);
-            buf_fini(&path);
+            mem_free(u->mem, path);
         }
     } else if (status.st_mtime >= written.from && status.st_mtime <= written.to) {
         outdir_adopt(u->dir, name, ownership);

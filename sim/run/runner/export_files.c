@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "export_dir.h"
 #include "journal/rule_results.h"
 #include "run.h"
@@ -58,8 +59,8 @@ static int export_member(struct run *run, const struct member *m, const char *ro
                          struct copying *c)
 {
     struct journal *journal = run->journal;
-    const char *directory = journal_text(journal, "%s/%s", root, m->spec->name);
-    const char *note = journal_text(journal, "%s" EXPORT_NOTE, m->spec->name);
+    const char *directory = text_printf(journal->mem, "%s/%s", root, m->spec->name);
+    const char *note = text_printf(journal->mem, "%s" EXPORT_NOTE, m->spec->name);
     struct buf text = {.mem = run->mem};
     if (mkdir(directory, 0700) != 0) {
         return -errno;
@@ -97,11 +98,10 @@ static int write_written_piece(void *data, const char *name, uint64_t offset, st
         return 0;
     }
     const char *local = path_below(name, written->working_directory);
-    struct buf path = {.mem = c->path.mem};
-    buf_printf(&path, "%s.%s/%s", written->instance_folder, local != NULL ? "cwd" : "root",
-               local != NULL ? local : name);
-    int err = write_piece(c, buf_cstr(&path), offset, bytes);
-    buf_fini(&path);
+    char *path = text_printf(c->path.mem, "%s.%s/%s", written->instance_folder,
+                             local != NULL ? "cwd" : "root", local != NULL ? local : name);
+    int err = write_piece(c, path, offset, bytes);
+    mem_free(c->path.mem, path);
     return err;
 }
 
@@ -112,7 +112,7 @@ static int export_instance(struct run *run, size_t index, const char *root, stru
     struct machine *machine = instance_task(run->timeline, index)->machine;
     struct written_copying written = {simulated_working_directory(), journal->instances[index].name,
                                       c};
-    c->folder = journal_text(journal, "%s/%s", root, written.instance_folder);
+    c->folder = text_printf(journal->mem, "%s/%s", root, written.instance_folder);
     int err = machine_read_own_files(machine, write_piece, c);
     if (err != 0 || !journal_can(journal, HAS_VIRTUAL_TIME)) {
         return err;
@@ -198,15 +198,15 @@ void export_reports(struct run *run)
                                         {.folder = *path == '/' ? "" : ".", .path.mem = run->mem}};
         int err = machine_read_own_files(host, write_report_piece, &report);
         if (err != 0) {
-            fail_copy(journal, journal_text(journal, "cannot write the report %s: %s", path,
-                                            strerror(-err)));
+            fail_copy(journal, text_printf(journal->mem, "cannot write the report %s: %s", path,
+                                           strerror(-err)));
         } else if (report.copying.path.len > 0) {
-            journal_add_row(
-                journal, ROW_PLAIN, "files",
-                journal_text(journal, "%s/%s is copied to %s", TASK_OWN_DIR, report.name, path));
+            journal_add_row(journal, ROW_PLAIN, "files",
+                            text_printf(journal->mem, "%s/%s is copied to %s", TASK_OWN_DIR,
+                                        report.name, path));
         } else if (access(path, F_OK) == 0 && journal->options.warn != NULL) {
-            journal->options.warn(journal_text(
-                journal, "the command wrote no report, so %s is still that of an earlier run",
+            journal->options.warn(text_printf(
+                journal->mem, "the command wrote no report, so %s is still that of an earlier run",
                 path));
         }
     }
@@ -246,7 +246,7 @@ bool export_files(struct run *run)
     err = err == 0 ? export_into(run, dir, &why) : err;
     outdir_close(dir);
     if (err != 0) {
-        fail_copy(journal, journal_text(journal, EXPORT_FAILED "%s", buf_cstr(&why)));
+        fail_copy(journal, text_printf(journal->mem, EXPORT_FAILED "%s", buf_cstr(&why)));
     }
     return err == 0;
 }

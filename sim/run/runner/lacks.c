@@ -199,10 +199,10 @@ static void check_local_member(struct run *run)
         if (rule_number(f->row) == RULE_RUNBOOK_SERVES) {
             rule_broken_instead(
                 journal, f, RULE_SIMULATOR_LACKS,
-                journal_text(journal,
-                             "%s serves only its own machine, where Quorate has no clients\n"
-                             "add %s to its listen-client-urls",
-                             m->spec->name, m->spec->client_url));
+                text_printf(journal->mem,
+                            "%s serves only its own machine, where Quorate has no clients\n"
+                            "add %s to its listen-client-urls",
+                            m->spec->name, m->spec->client_url));
             drop_consequences(run, 0);
             return;
         }

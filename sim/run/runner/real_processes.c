@@ -2,6 +2,7 @@
  * namespaces or was overloaded, and a verdict that does not blame the server for a busy machine. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "processes/processes.h"
 #include "run.h"
@@ -83,8 +84,8 @@ static void note_proxy(struct journal *journal)
     ARRAY_EACH (fault, journal->faults) {
         bool hangs = (fault->effects & DELAYS_MESSAGES) != 0;
         if ((fault->effects & (CUTS_LINKS | SILENCES_HOST)) != 0 && !hangs) {
-            const char *text = journal_text(
-                journal,
+            const char *text = text_printf(
+                journal->mem,
                 "this system refuses network namespaces, so a proxy held the traffic back, and "
                 "connections continued at once after a partition or power failure; with TCP's "
                 "retransmission backoff, an outage can last twice as long; %s",
@@ -110,8 +111,8 @@ static void note_starvation(struct run *run)
         return;
     }
     format_time(run->journal, worst->from_ns, &at);
-    const char *text = journal_text(
-        run->journal,
+    const char *text = text_printf(
+        run->journal->mem,
         "the machine was too busy: the run was starved of CPU for %lldms in all, and longest at "
         "%ss, when %s waited %lldms. Times and outages may be too long; use fewer --jobs or an "
         "idle machine",
@@ -124,12 +125,12 @@ static void note_switch_loss(struct run *run)
 {
     const uint64_t drops = run->platform->overload_drops;
     if (drops > 0) {
-        const char *text = journal_text(
-            run->journal,
+        const char *text = text_printf(
+            run->journal->mem,
             "Quorate's packet switch was overloaded, and dropped %llu packet%s that no fault had "
             "hit. Retransmissions may have lengthened times and outages; use less load, fewer "
             "--jobs or an idle machine",
-            (unsigned long long)drops, drops == 1 ? "" : "s");
+            (unsigned long long)drops, text_plural(drops));
         journal_add_caveat(run->journal, CAVEAT_SWITCH_LOSS, text, 1);
     }
 }
@@ -148,12 +149,12 @@ void real_check(struct run *run)
         }
         format_time(run->journal, s->from_ns, &at);
         const char *text =
-            journal_text(run->journal,
-                         "the machine was too busy: %s waited %lldms for a CPU at %ss\n"
-                         "that may explain the following; use fewer --jobs or an idle machine\n"
-                         "in doubt: %s, %s",
-                         s->who, (long long)(s->waited_ns / MS_NS), buf_cstr(&at),
-                         verdict_name(f->verdict), f->checker);
+            text_printf(run->journal->mem,
+                        "the machine was too busy: %s waited %lldms for a CPU at %ss\n"
+                        "that may explain the following; use fewer --jobs or an idle machine\n"
+                        "in doubt: %s, %s",
+                        s->who, (long long)(s->waited_ns / MS_NS), buf_cstr(&at),
+                        verdict_name(f->verdict), f->checker);
         rule_broken_instead(run->journal, f, RULE_MACHINE_PROMPT, text);
     }
     if (!journal_can(run->journal, HAS_VIRTUAL_TIME) && run->platform->starved.count == 0) {

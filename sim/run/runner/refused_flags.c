@@ -3,6 +3,7 @@
  * reported. */
 #include "run.h"
 
+#include "base/text.h"
 #include "scenario/service_addresses.h"
 #include "server/flags.h"
 
@@ -39,7 +40,7 @@ static const char *help_for(struct run *run, const struct flag *flag, const char
     for (size_t i = 0;
          flag != NULL && strstr(why, "invalid value") != NULL && server_flag_name(i) != NULL; i++) {
         if (strcmp(server_flag_name(i), flag->name) == 0) {
-            return journal_text(run->journal, ". %s", server_flag_text(i));
+            return text_printf(run->journal->mem, ". %s", server_flag_text(i));
         }
     }
     return "";
@@ -51,15 +52,15 @@ static size_t tell_refusal(struct run *run, const struct member *m, const struct
     struct slice printed = task_output(m->node, ENV_STDERR);
     ptrdiff_t end = slice_find(printed, '\n');
     const char *why =
-        journal_copy(run->journal, end < 0 ? printed : slice_of(printed.ptr, (size_t)end));
+        text_copy_slice(run->journal->mem, end < 0 ? printed : slice_of(printed.ptr, (size_t)end));
     const struct flag *flag = action != NULL ? find_named(&action->flags, why) : NULL;
     struct position at = action != NULL ? action->at : m->spec->at;
     flag = flag != NULL ? flag : find_named(&m->spec->flags, why);
     flag = flag != NULL ? flag : find_named(&run->s->flags, why);
     at = flag != NULL ? flag->at : at;
     const char *line =
-        journal_text(run->journal, "%s:%d:%d: quorated refuses its flags: %s%s\n", run->s->path,
-                     at.line, at.column, why, help_for(run, flag, why));
+        text_printf(run->journal->mem, "%s:%d:%d: quorated refuses its flags: %s%s\n", run->s->path,
+                    at.line, at.column, why, help_for(run, flag, why));
     /* The same flag may apply to several members and steps: it is reported once. */
     if (strstr(buf_cstr(out), line) != NULL) {
         return 0;

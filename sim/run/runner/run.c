@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/macros.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "diagnosis/diagnosis.h"
 #include "hosts/hosts.h"
 #include "journal/accepted.h"
@@ -395,17 +396,17 @@ void run_loop(struct run *run, int64_t until_ns)
         char reached[32];
         duration_format(reached, sizeof(reached),
                         journal_time(run->journal, journal_now(run->journal)) / SEC_NS * SEC_NS);
-        const char *text = journal_text(
-            run->journal,
-            "the limit of %llu events was reached %s into the timeline\n"
-            "--max-events N allows more; first check that no message repeats endlessly",
-            (unsigned long long)limit, reached);
+        const char *text =
+            text_printf(run->journal->mem,
+                        "the limit of %llu events was reached %s into the timeline\n"
+                        "--max-events N allows more; first check that no message repeats endlessly",
+                        (unsigned long long)limit, reached);
         rule_broken(run->journal, RULE_EVENT_LIMIT, (struct breach){.text = text});
     }
     run->journal->cut_short = run->journal->cut_short || (end == ENGINE_COUNTED && asked);
     if (faulty != NULL) {
-        const char *text = journal_text(run->journal, "%s was aborted: %s\n%s", faulty->name,
-                                        faulty->fault, faulty->fault_text);
+        const char *text = text_printf(run->journal->mem, "%s was aborted: %s\n%s", faulty->name,
+                                       faulty->fault, faulty->fault_text);
         uint64_t members = 0;
         for (size_t i = 0; i < run->journal->member_count; i++) {
             members |= run->journal->members[i].node == faulty->number ? bit(i) : 0;
@@ -540,8 +541,8 @@ void run_id(const struct scenario *s, uint64_t seed, const char *build, struct b
 
 void run_saved(struct run *run, const char *path, const char *id)
 {
-    run->journal->stored.path = journal_copy(run->journal, slice_str(path));
-    run->journal->stored.id = journal_copy(run->journal, slice_str(id));
+    run->journal->stored.path = text_copy(run->journal->mem, path);
+    run->journal->stored.id = text_copy(run->journal->mem, id);
 }
 
 const char *run_saved_id(const struct run *run)

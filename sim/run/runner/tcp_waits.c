@@ -1,6 +1,7 @@
 /* Writes into the journal when simulated connections wait for a retransmission. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "run.h"
 
 /* A skipped silence of up to this length gets no caveat. */
@@ -117,8 +118,8 @@ void tcp_waits_add_caveat(struct run *run)
         return;
     }
     long long tenths = (run->skipped_silence_ns + 50 * MS_NS) / (100 * MS_NS);
-    const char *text = journal_text(
-        run->journal,
+    const char *text = text_printf(
+        run->journal->mem,
         "a partition healed at once; on Linux, a connection would have stayed silent for another "
         "%lld.%llds. `version: 2` or `machines: {tcp-backoff: true}` simulates that in a file of "
         "your own; `quorate scenario show` prints a copy of a shipped scenario",

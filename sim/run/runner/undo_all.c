@@ -7,6 +7,7 @@
  * changes until then. After 2 more minutes, the step gives up. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "run.h"
 #include "timeline/repair.h"
 
@@ -106,7 +107,7 @@ static void add_step(struct undoing *u, const char *keys)
         u->run->timeline->steps[index].is_repair = true;
     } else {
         u->failure =
-            journal_text(u->run->journal, "`%s` is needed, but %s", keys, buf_cstr(&errors));
+            text_printf(u->run->journal->mem, "`%s` is needed, but %s", keys, buf_cstr(&errors));
     }
     buf_fini(&errors);
     u->repairs.step = index;
@@ -116,14 +117,14 @@ static void add_step(struct undoing *u, const char *keys)
 static const char *keys_of_repair(struct journal *journal, enum repair repair, const char *name)
 {
     switch (repair) {
-    case REPAIR_START: return journal_text(journal, "start: %s", name);
-    case REPAIR_REMOVE: return journal_text(journal, "ctl: \"member remove ${%s.id}\"", name);
-    case REPAIR_JOIN: return journal_text(journal, "start: {member: %s, dir: empty}", name);
+    case REPAIR_START: return text_printf(journal->mem, "start: %s", name);
+    case REPAIR_REMOVE: return text_printf(journal->mem, "ctl: \"member remove ${%s.id}\"", name);
+    case REPAIR_JOIN: return text_printf(journal->mem, "start: {member: %s, dir: empty}", name);
     case REPAIR_PROMOTE:
-        return journal_text(journal, "ctl: \"member promote ${%s.id}\", via: leader", name);
+        return text_printf(journal->mem, "ctl: \"member promote ${%s.id}\", via: leader", name);
     default:
-        return journal_text(journal, "ctl: \"member add %s --learner --peer-urls=${%s.peer}\"",
-                            name, name);
+        return text_printf(journal->mem, "ctl: \"member add %s --learner --peer-urls=${%s.peer}\"",
+                           name, name);
     }
 }
 
@@ -196,7 +197,7 @@ static bool restore_leader(struct undoing *u)
         return false;
     }
     u->repairs.transfers++;
-    add_step(u, journal_text(t->journal, "transfer: %s", t->members[u->leader].spec->name));
+    add_step(u, text_printf(t->journal->mem, "transfer: %s", t->members[u->leader].spec->name));
     return true;
 }
 
@@ -246,16 +247,16 @@ static const char *why_unhealthy(const struct undoing *u)
         return "it has no leader";
     }
     if (op != SIZE_MAX && journal->ops.items[op].outcome != LOAD_OK) {
-        return journal_text(journal, "`%s` failed: %s", journal->ops.items[op].arg,
-                            journal->ops.items[op].result);
+        return text_printf(journal->mem, "`%s` failed: %s", journal->ops.items[op].arg,
+                           journal->ops.items[op].result);
     }
     const struct member *silent = silent_member(u->run->timeline);
     if (silent != NULL) {
-        return journal_text(journal, "a connection of %s to another member is still silent",
-                            silent->spec->name);
+        return text_printf(journal->mem, "a connection of %s to another member is still silent",
+                           silent->spec->name);
     }
-    return missing != 0 ? journal_text(journal, "%s has not joined",
-                                       journal->members[__builtin_ctzll(missing)].spec->name)
+    return missing != 0 ? text_printf(journal->mem, "%s has not joined",
+                                      journal->members[__builtin_ctzll(missing)].spec->name)
                         : "its members or its leader keep changing";
 }
 
@@ -293,8 +294,8 @@ static void on_look(struct engine_event *event)
         return;
     }
     if (journal_now(journal) >= u->repairs.deadline_ns) {
-        u->failure =
-            journal_text(journal, "the cluster is not healthy after 2m: %s\n", why_unhealthy(u));
+        u->failure = text_printf(journal->mem, "the cluster is not healthy after 2m: %s\n",
+                                 why_unhealthy(u));
     }
     if (u->failure != NULL || (!awaits_step(u) && advance(u))) {
         finish(u);

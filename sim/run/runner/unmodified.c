@@ -1,5 +1,6 @@
 /* What a run on an unmodified server needs on both platforms: the program, a scenario without
  * impossible faults, and a verdict that does not blame the server for the platform. */
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "processes/processes.h"
 #include "run.h"
@@ -124,16 +125,6 @@ static void choose_tls(struct run *run, struct scenario *own)
     }
 }
 
-static bool has_name(const struct text_list *names, const char *name)
-{
-    for (size_t i = 0; i < names->count; i++) {
-        if (strcmp(names->items[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The flags of the options override those of the scenario. A recording has both, and says which are
  * copies. */
 static void merge_flags(struct run *run, const struct scenario *s, struct scenario *own)
@@ -147,11 +138,12 @@ static void merge_flags(struct run *run, const struct scenario *s, struct scenar
         const bool is_option = i >= s->flags.count;
         const struct flag *flag =
             is_option ? &target->flags.items[i - s->flags.count] : &s->flags.items[i];
-        const bool is_copy = !is_option && has_name(&s->from.copied_flags, flag->name);
+        const bool is_copy = !is_option && text_is_among(flag->name, s->from.copied_flags.items,
+                                                         s->from.copied_flags.count);
         if (is_copy && target->ignores_copied_flags) {
             continue;
         }
-        if ((is_option || is_copy) && !has_name(copied, flag->name)) {
+        if ((is_option || is_copy) && !text_is_among(flag->name, copied->items, copied->count)) {
             copied->items[copied->count++] = flag->name;
         }
         size_t k = 0;
@@ -230,8 +222,8 @@ void unmodified_check(struct run *run)
         }
     }
     if (platform->trouble_kind == NULL) {
-        const char *text =
-            journal_text(journal, "this machine failed, not the cluster: %s", platform->trouble);
+        const char *text = text_printf(journal->mem, "this machine failed, not the cluster: %s",
+                                       platform->trouble);
         rule_broken(journal, RULE_MACHINE_WORKS, (struct breach){.text = text});
         return;
     }
@@ -243,14 +235,14 @@ void unmodified_check(struct run *run)
         subject = "your program"; /* real processes have neither pods nor images */
     }
     if (!platform->is_application_trouble) {
-        subject = journal_text(
-            journal,
+        subject = text_printf(
+            journal->mem,
             "%s; real processes do not have it, but there a command changes your real files",
             journal->options.target->version);
     }
     const char *text =
-        journal_text(journal, "%s\nthis is a limit of the simulator and says nothing about %s",
-                     platform->trouble, subject);
+        text_printf(journal->mem, "%s\nthis is a limit of the simulator and says nothing about %s",
+                    platform->trouble, subject);
     rule_broken(journal, RULE_SIMULATOR_ABLE,
                 (struct breach){.text = text, .name = platform->trouble_kind});
 }

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/macros.h"
+#include "base/text.h"
 
 static uint64_t voters(const struct timeline *t)
 {
@@ -103,7 +104,7 @@ const char *members_named(struct timeline *t, uint64_t set)
     buf_init(&text, t->mem);
     for (size_t i = 0; i < t->member_count; i++) {
         if ((set & bit(i)) != 0) {
-            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", t->members[i].spec->name);
+            buf_printf(&text, "%s%s", text_comma(text.len), t->members[i].spec->name);
         }
     }
     return buf_cstr(&text);
@@ -340,9 +341,9 @@ void action_end_members(struct timeline *t, size_t index, uint64_t set)
     uint64_t down = set & ~members_up(t);
     note_victims(t, index, set);
     if (down != 0 && down != set && a->restart.kind == RESTART_NONE) {
-        step_not_done(
-            t, index, NOT_DONE_NO_MEMBER,
-            journal_text(t->journal, "missed %s, which was not running", members_named(t, down)));
+        step_not_done(t, index, NOT_DONE_NO_MEMBER,
+                      text_printf(t->journal->mem, "missed %s, which was not running",
+                                  members_named(t, down)));
     }
     /* The loop counts its members from 1, so that the step cannot finish before the loop has ended.
      */
@@ -394,7 +395,7 @@ static void do_network(struct timeline *t, size_t index)
     fault->link_ends[0] = hit.link_ends[0];
     fault->link_ends[1] = hit.link_ends[1];
     if (action_has_roles_as_ends(&t->s->steps[index].action)) {
-        fault->title = journal_text(t->journal, "%s (%s)", fault->title, hit.target);
+        fault->title = text_printf(t->journal->mem, "%s (%s)", fault->title, hit.target);
     }
     t->journal->rows.items[own_row].detail = hit.links;
     t->journal->rows.items[own_row].members |= hit.members;
@@ -442,10 +443,10 @@ static void do_wait(struct timeline *t, size_t index)
     }
     if (step->trigger.kind == TRIGGER_WHEN) {
         journal_add_row(t->journal, ROW_STORY, "step",
-                        journal_text(t->journal, "now %s", step->trigger.when_text));
+                        text_printf(t->journal->mem, "now %s", step->trigger.when_text));
     } else if (step->label != NULL) {
         journal_add_row(t->journal, ROW_STORY, "step",
-                        journal_text(t->journal, "reached %s", step_name(t, index)));
+                        text_printf(t->journal->mem, "reached %s", step_name(t, index)));
     }
     step_finish(t, index);
     step_conclude(t, index);
@@ -457,7 +458,7 @@ static void tell_member(struct timeline *t, enum row_event event, const char *ve
                         const struct member *m)
 {
     journal_add_step_row(t->journal, event, bit(m->index),
-                         journal_text(t->journal, "%s %s", verb, m->spec->name));
+                         text_printf(t->journal->mem, "%s %s", verb, m->spec->name));
 }
 
 static void undo_start(struct timeline *t, const struct action *a, struct member *m)
@@ -626,13 +627,13 @@ static const char *why_unstartable(struct timeline *t, uint64_t set)
 {
     const uint64_t running = set & journal_running(t->journal);
     if (running != 0) {
-        return journal_text(t->journal, "the step has no target, because it finds %s running",
-                            members_named(t, running));
+        return text_printf(t->journal->mem, "the step has no target, because it finds %s running",
+                           members_named(t, running));
     }
     for (uint64_t rest = set; rest != 0; rest &= rest - 1) {
         const struct member *m = &t->members[__builtin_ctzll(rest)];
         if (!m->spec->startable) {
-            return journal_text(t->journal, "no machine has the peer URL of %s", m->spec->name);
+            return text_printf(t->journal->mem, "no machine has the peer URL of %s", m->spec->name);
         }
     }
     return set == 0 ? "the step has no target, because none of these members is down" : NULL;
@@ -714,7 +715,7 @@ static const char *title_now(struct timeline *t, size_t index, struct buf *title
         return text;
     }
     const char *names = hosts_named(t, members_meant(t, a), instances);
-    return journal_text(t->journal, "%s (%s)", text, *names != '\0' ? names : "nobody");
+    return text_printf(t->journal->mem, "%s (%s)", text, *names != '\0' ? names : "nobody");
 }
 
 void action_do(struct timeline *t, size_t index)
@@ -758,8 +759,8 @@ void action_undo(struct timeline *t, size_t index)
         struct buf title = {.mem = t->mem};
         const char *label = t->s->steps[index].label;
         const char *text =
-            journal_text(t->journal, "heal %s",
-                         label != NULL ? label : scenario_step_title(t->s, index, &title));
+            text_printf(t->journal->mem, "heal %s",
+                        label != NULL ? label : scenario_step_title(t->s, index, &title));
         journal_add_step_row(t->journal, ROW_SAYS_HEALED, 0, text)->step = index;
         buf_fini(&title);
     }

@@ -49,11 +49,6 @@ static struct slice failed_test(struct slice line)
     return slice_str("");
 }
 
-static bool ends_with(struct slice text, const char *end)
-{
-    return text.len >= strlen(end) && slice_eq_str(slice_from(text, text.len - strlen(end)), end);
-}
-
 /* Returns the type in the line with which Java, Node or Python print an exception. */
 static struct slice exception_type(struct slice line)
 {
@@ -62,8 +57,8 @@ static struct slice exception_type(struct slice line)
         (void)slice_cut(&line, '"');
     }
     struct slice type = text_trim(slice_cut(&line, ':'));
-    bool is_type =
-        slice_find(type, ' ') < 0 && (ends_with(type, "Error") || ends_with(type, "Exception"));
+    bool is_type = slice_find(type, ' ') < 0 &&
+                   (slice_ends_with(type, "Error") || slice_ends_with(type, "Exception"));
     return is_type ? type : slice_str("");
 }
 

@@ -4,6 +4,7 @@
  * In a background process, an uncaught Python exception or a missing binary also fails the run.
  * Other errors cause a warning. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/exit_output.h"
 #include "timeline/instances.h"
@@ -29,13 +30,13 @@ void app_crashes_check(struct app_process *process)
     if (code == 0 || is_shown || journal->phase == RUN_OVER) {
         return;
     }
-    const char *how = code > SIGNALED ? journal_text(journal, "by signal %d", code - SIGNALED)
-                                      : journal_text(journal, "with code %d", code);
+    const char *how = code > SIGNALED ? text_printf(journal->mem, "by signal %d", code - SIGNALED)
+                                      : text_printf(journal->mem, "with code %d", code);
     process->hidden_code = code;
     app_process_fail(
         process, RULE_INSTANCE_EXIT,
-        journal_text(journal, "a process of %s crashed, %s", process->view->name, how),
-        journal_text(journal, "if that is right, give the application `exit: %d`", code));
+        text_printf(journal->mem, "a process of %s crashed, %s", process->view->name, how),
+        text_printf(journal->mem, "if that is right, give the application `exit: %d`", code));
     process->hidden_code = 0;
 }
 

@@ -96,8 +96,8 @@ static const char *with_own_frame(struct app_process *process, const char *tail)
             return tail;
         }
     }
-    return journal_text(process->timeline->journal, "%.*s%s\n%s", (int)own.len,
-                        (const char *)own.ptr, between.len > 0 ? " ..." : "", tail);
+    return text_printf(process->timeline->journal->mem, "%.*s%s\n%s", (int)own.len,
+                       (const char *)own.ptr, between.len > 0 ? " ..." : "", tail);
 }
 
 /* Returns the first lines of a panic of Go, and after them the application's own frame if they end
@@ -111,7 +111,8 @@ static const char *with_own_go_frame(struct app_process *process, const char *ta
     }
     const struct slice own = last_words_own_frame(buf_slice(&shown));
     if (own.len > 0 && last_words_own_frame(slice_str(tail)).len == 0) {
-        tail = journal_text(t->journal, "%s\n...\n%.*s", tail, (int)own.len, (const char *)own.ptr);
+        tail = text_printf(t->journal->mem, "%s\n...\n%.*s", tail, (int)own.len,
+                           (const char *)own.ptr);
     }
     buf_fini(&shown);
     return tail;
@@ -257,15 +258,15 @@ bool instance_check_end(struct instance *instance)
     process->hidden_code = instance->doomed ? find_hidden_code(instance) : 0;
     int code = app_process_code(process);
     if (process->hidden_code != 0) {
-        how = journal_text(journal,
-                           is_crash(code) ? "by signal %d in one of its processes"
-                                          : "with code %d in one of its processes",
-                           is_crash(code) ? code - SIGNALED : code);
+        how = text_printf(journal->mem,
+                          is_crash(code) ? "by signal %d in one of its processes"
+                                         : "with code %d in one of its processes",
+                          is_crash(code) ? code - SIGNALED : code);
     }
     if (!instance->doomed) {
         process->view->ended_ns = journal_now(journal);
         journal_add_row(journal, ROW_PLAIN, instance->spec->name,
-                        journal_text(journal, "exits by itself, %s", how));
+                        text_printf(journal->mem, "exits by itself, %s", how));
     }
     bool is_in_overtime = code == 0 && process->timeline->app_checks->prolongs_for_recovery;
     if (is_expected(instance, code) || exit_steps_of(instance, code).compare || is_in_overtime) {
@@ -274,10 +275,10 @@ bool instance_check_end(struct instance *instance)
     }
     app_process_fail(
         process, RULE_INSTANCE_EXIT,
-        journal_text(journal, "%s exited %s, %s", instance->spec->name,
-                     instance->doomed ? "after SIGTERM" : "by itself", how),
+        text_printf(journal->mem, "%s exited %s, %s", instance->spec->name,
+                    instance->doomed ? "after SIGTERM" : "by itself", how),
         is_crash(code)
             ? ""
-            : journal_text(journal, "if that is right, give the application `exit: %d`", code));
+            : text_printf(journal->mem, "if that is right, give the application `exit: %d`", code));
     return false;
 }

@@ -2,6 +2,7 @@
  * and those of `printed` also on the logs of members. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 #include "timeline/instances.h"
@@ -39,9 +40,9 @@ void app_checks_make(struct timeline *t)
         }
         checks->patterns[k].first_goal = t->journal->goals.count;
         for (size_t i = 0; i < app->checks[APP_SOMETIMES].count; i++) {
-            *PUSH(t, t->journal->goals) =
-                (struct app_goal){.name = journal_text(t->journal, "%s prints \"%s\"", app->name,
-                                                       app->checks[APP_SOMETIMES].items[i])};
+            *PUSH(t, t->journal->goals) = (struct app_goal){
+                .name = text_printf(t->journal->mem, "%s prints \"%s\"", app->name,
+                                    app->checks[APP_SOMETIMES].items[i])};
         }
     }
 }
@@ -156,8 +157,8 @@ void app_checks_flush(struct timeline *t)
     buf_printf(&place, "%s/", instance->app->name);
     fingerprint_add_words(slice_str(checks->forbidden.pattern), &place);
     const char *text =
-        journal_text(t->journal, "%s printed a line that matches \"%s\" of `never`\n%s",
-                     instance->spec->name, checks->forbidden.pattern, checks->forbidden.line);
+        text_printf(t->journal->mem, "%s printed a line that matches \"%s\" of `never`\n%s",
+                    instance->spec->name, checks->forbidden.pattern, checks->forbidden.line);
     rule_broken(
         t->journal, RULE_APPLICATION_NEVER,
         (struct breach){.text = text,
@@ -190,7 +191,7 @@ static void note_forbidden(struct instance *instance, const char *pattern, const
     checks->forbidden.due = (struct engine_event){.run = on_sequel_over, .kind = ENGINE_STEP};
     engine_set(t->engine, &checks->forbidden.due, journal_now(t->journal) + SEQUEL_NS);
     journal_add_row(t->journal, ROW_PLAIN, instance->spec->name,
-                    journal_text(t->journal, "matches `never`: %s", checks->forbidden.line));
+                    text_printf(t->journal->mem, "matches `never`: %s", checks->forbidden.line));
 }
 
 void app_checks_read(struct instance *instance, const char *line)
@@ -218,9 +219,9 @@ void app_checks_read(struct instance *instance, const char *line)
             matches(&patterns->of[APP_FINALLY][i], line)) {
             instance->finally_left &= ~bit(i);
             rule_held(t->journal, RULE_APPLICATION_FINALLY);
-            journal_add_row(
-                t->journal, ROW_PLAIN, instance->spec->name,
-                journal_text(t->journal, "matches `finally`: %s", app_shown(t, slice_str(line))));
+            journal_add_row(t->journal, ROW_PLAIN, instance->spec->name,
+                            text_printf(t->journal->mem, "matches `finally`: %s",
+                                        app_shown(t, slice_str(line))));
             instances_look(t);
         }
     }

@@ -205,9 +205,9 @@ static void note_lost_response(struct app_process *process, struct slice member)
 {
     struct journal *journal = process->timeline->journal;
     const char *from = journal_shared(journal, member);
-    const char *link = journal_text(journal, "%s -> %s", from, process->view->name);
+    const char *link = text_printf(journal->mem, "%s -> %s", from, process->view->name);
     struct fault *fault = journal_add_fault(journal, "lose-response", "link", link);
-    fault->title = journal_text(journal, "lose the response to a write (%s)", link);
+    fault->title = text_printf(journal->mem, "lose the response to a write (%s)", link);
     fault->once = true;
     fault->to_ns = fault->from_ns;
     journal_add_row(journal, ROW_PLAIN, "step", fault->title);
@@ -286,8 +286,8 @@ static void on_reported(struct task *task, const struct task_report *report, voi
     process->crash = (struct crash){report->number, function, app_shown(process->timeline, place)};
     if (process->crashes++ < CRASHES_SHOWN) {
         journal_add_row(journal, ROW_PLAIN, task->name,
-                        journal_text(journal, "a process crashes by signal %d %s", report->number,
-                                     process->crash.place));
+                        text_printf(journal->mem, "a process crashes by signal %d %s",
+                                    report->number, process->crash.place));
     }
 }
 
@@ -437,6 +437,6 @@ const char *app_process_tail(struct app_process *process)
 const char *app_process_end_words(struct app_process *process)
 {
     int code = process->task->exit_code;
-    return journal_text(process->timeline->journal, code >= 0 ? "with code %d" : "by signal %d",
-                        code >= 0 ? code : -code);
+    return text_printf(process->timeline->journal->mem, code >= 0 ? "with code %d" : "by signal %d",
+                       code >= 0 ? code : -code);
 }

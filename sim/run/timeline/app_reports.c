@@ -29,9 +29,10 @@ static void give_up(struct app_process *process, enum task_report_kind kind, con
     struct timeline *t = process->timeline;
     bool of_calls = kind == REPORT_HISTORY;
     app_checks_give_up(t, of_calls ? "history" : "assertions",
-                       journal_text(t->journal, "%s wrote %s to %s\n%s", process->view->name, what,
-                                    of_calls ? "QUORATE_HISTORY" : "ANTITHESIS_SDK_LOCAL_OUTPUT",
-                                    app_shown(t, line)));
+                       text_printf(t->journal->mem, "%s wrote %s to %s\n%s", process->view->name,
+                                   what,
+                                   of_calls ? "QUORATE_HISTORY" : "ANTITHESIS_SDK_LOCAL_OUTPUT",
+                                   app_shown(t, line)));
 }
 
 /* True if give_up has been called for this kind of report. */
@@ -140,7 +141,7 @@ static void note_goal(struct app_process *process, struct slice assertion, const
         t->journal->goals.items[place - 1].reached |= reached;
     } else if (t->journal->goals.count < GOALS_MAX) {
         *PUSH(t, t->journal->goals) =
-            (struct app_goal){journal_copy(t->journal, buf_slice(&name)), reached};
+            (struct app_goal){text_copy_slice(t->journal->mem, buf_slice(&name)), reached};
         map_put(&t->app_checks->goals, hash, (void *)(uintptr_t)t->journal->goals.count);
     } else {
         give_up(process, REPORT_ASSERTIONS, "more than 10,000 different assertions", assertion);
@@ -170,7 +171,7 @@ static void fail_assertion(struct app_process *process, struct slice assertion, 
                    field_text(t, location, "file"), field_text(t, location, "begin_line"));
     }
     journal_add_row(t->journal, ROW_PLAIN, process->view->name,
-                    journal_text(t->journal, "%s \"%s\"", verb, message));
+                    text_printf(t->journal->mem, "%s \"%s\"", verb, message));
     rule_broken(t->journal, RULE_APPLICATION_ASSERTION,
                 (struct breach){.text = buf_cstr(&text),
                                 .instance = process->view->name,
@@ -234,7 +235,7 @@ static void read_call(struct app_process *process, struct slice line)
     uintptr_t place = is_open ? 0 : (uintptr_t)map_remove(&process->open_calls, hash);
     const char **call =
         place != 0 ? &journal->app_calls.items[place - 1] : PUSH(t, journal->app_calls);
-    *call = journal_copy(journal, line);
+    *call = text_copy_slice(journal->mem, line);
     if (is_open) {
         map_put(&process->open_calls, hash, (void *)(uintptr_t)journal->app_calls.count);
     }

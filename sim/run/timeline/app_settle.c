@@ -1,5 +1,6 @@
 /* Instances after the timeline: their faults end, they print `finally`, and they get SIGTERM. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 #include "timeline/instances.h"
@@ -63,7 +64,7 @@ void instances_settle(struct timeline *t)
         if (instance->doomed && instance->process.view->ever_started && instance->etcdctl == NULL &&
             !t->app_checks->prolongs_for_recovery) {
             journal_add_row(t->journal, ROW_PLAIN, "settle",
-                            journal_text(t->journal, "starts %s", instance->spec->name));
+                            text_printf(t->journal->mem, "starts %s", instance->spec->name));
             instance_start(instance);
         }
     }
@@ -139,8 +140,8 @@ static void report_missing_line(struct timeline *t, struct instance *late, const
     buf_printf(&place, "%s/", late->app->name);
     fingerprint_add_words(slice_str(pattern), &place);
     duration_format(waited, sizeof(waited), t->s->settle_ns);
-    const char *text = journal_text(
-        journal,
+    const char *text = text_printf(
+        journal->mem,
         "%s did not print \"%s\" of `finally` after the cluster had recovered\n"
         "%s; `settle` is %s, and earlier lines do not count%s",
         late->spec->name, pattern, instance_runs(late) ? "it still runs" : "it has exited", waited,

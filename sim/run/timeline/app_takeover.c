@@ -3,6 +3,7 @@
  * leader, and waits until another instance leads. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 #include "timeline/instances.h"
@@ -95,8 +96,8 @@ static void take_away(struct instance *leader)
     struct journal *journal = leader->process.timeline->journal;
     bool kills = leader->process.view->requests.longest_ttl_s <= LEASE_MAX_S;
     journal_add_row(journal, ROW_PLAIN, "settle",
-                    journal_text(journal, "%s %s, the only instance that has led",
-                                 kills ? "kills" : "stops", leader->spec->name));
+                    text_printf(journal->mem, "%s %s, the only instance that has led",
+                                kills ? "kills" : "stops", leader->spec->name));
     leader->process.muted = true;
     if (kills) {
         instance_hit(leader, ACTION_CRASH);
@@ -138,14 +139,14 @@ void takeovers_check(struct timeline *t)
         }
         const char *text =
             leader != NULL
-                ? journal_text(journal,
-                               "only %s ever led, and no other instance took over within %llds "
-                               "after the run had stopped it",
-                               leader->spec->name, waited_s)
-                : journal_text(journal,
-                               "no instance of %s led at the end of the timeline, or within %llds "
-                               "after the faults",
-                               app->name, waited_s);
+                ? text_printf(journal->mem,
+                              "only %s ever led, and no other instance took over within %llds "
+                              "after the run had stopped it",
+                              leader->spec->name, waited_s)
+                : text_printf(journal->mem,
+                              "no instance of %s led at the end of the timeline, or within %llds "
+                              "after the faults",
+                              app->name, waited_s);
         rule_broken(journal, RULE_TAKEOVER,
                     (struct breach){.at = app->at,
                                     .text = text,

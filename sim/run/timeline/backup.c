@@ -1,4 +1,5 @@
 /* The step `backup`: takes a snapshot for the machines of a runbook, which `hosts` gives them. */
+#include "base/text.h"
 #include "cluster/backup_files.h"
 #include "impl.h"
 #include "journal/command.h"
@@ -26,7 +27,7 @@ static void on_saved(struct task *task, void *data)
         step_finish(t, step->index);
     } else {
         t->journal->steps[step->index].got =
-            journal_copy(t->journal, last_lines_of(task_output(task, ENV_STDERR), 1));
+            text_copy_slice(t->journal->mem, last_lines_of(task_output(task, ENV_STDERR), 1));
     }
 }
 
@@ -50,10 +51,10 @@ void backup_step_begin(struct timeline *t, size_t index)
     const char *words[] = {"snapshot", "save", FILE_NAME, NULL};
     size_t count = 3;
     if (password != NULL) {
-        words[count++] = journal_text(journal, "--user=root:%s", password);
+        words[count++] = text_printf(journal->mem, "--user=root:%s", password);
     }
     struct task *task =
-        task_new(t->client_host, journal_text(journal, "backup-%zu", t->platform->tasks.count));
+        task_new(t->client_host, text_printf(journal->mem, "backup-%zu", t->platform->tasks.count));
     (void)cluster_command(&t->cluster, task, bit(step->snapshot.source), words, count,
                           slice_str(""), on_saved, step);
 }

@@ -1,5 +1,6 @@
 /* The machines of Quorate's own clients. Nothing depends on their addresses, so they give way to
  * those that a scenario has chosen. */
+#include "base/text.h"
 #include "impl.h"
 
 #define HOSTS_PER_NETWORK 250
@@ -20,8 +21,8 @@ static bool is_taken(const struct timeline *t, const char *address)
 struct machine *client_machine_new(struct timeline *t, const char *name, const char *address)
 {
     for (size_t n = 0; is_taken(t, address); n++) {
-        address = journal_text(t->journal, "10.255.%zu.%zu", 255 - n / HOSTS_PER_NETWORK,
-                               1 + n % HOSTS_PER_NETWORK);
+        address = text_printf(t->journal->mem, "10.255.%zu.%zu", 255 - n / HOSTS_PER_NETWORK,
+                              1 + n % HOSTS_PER_NETWORK);
     }
     return machine_new(t->platform, name, address);
 }

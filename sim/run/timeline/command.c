@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "journal/command.h"
 #include "load/script.h"
 
@@ -16,7 +17,8 @@ static void add_host(struct timeline *t, const char *name, int *made)
     if (name != NULL && machine_find(t->platform, name) == NULL) {
         ++*made;
         client_machine_new(
-            t, name, journal_text(t->journal, "10.255.%d.%d", 1 + *made / 250, 1 + *made % 250));
+            t, name,
+            text_printf(t->journal->mem, "10.255.%d.%d", 1 + *made / 250, 1 + *made % 250));
     }
 }
 
@@ -75,7 +77,7 @@ static size_t add_login(struct timeline *t, size_t attempt, const char **words, 
     }
     ASSERT(count < WORDS_MAX);
     memmove(words + 1, words, count * sizeof(words[0]));
-    words[0] = journal_text(t->journal, "--user=root:%s", password);
+    words[0] = text_printf(t->journal->mem, "--user=root:%s", password);
     return count + 1;
 }
 
@@ -109,8 +111,9 @@ static revision_t newest_revision(const struct timeline *t)
 static bool knows_id(struct timeline *t, size_t index, const struct member *m)
 {
     if (m->view->id == 0) {
-        t->journal->steps[index].got = journal_text(
-            t->journal, "${%s.id} is not known: it was neither added nor started", m->spec->name);
+        t->journal->steps[index].got =
+            text_printf(t->journal->mem, "${%s.id} is not known: it was neither added nor started",
+                        m->spec->name);
     }
     return m->view->id != 0;
 }
@@ -123,7 +126,7 @@ static bool knows_ids_of_calls(struct timeline *t, size_t index)
     for (size_t i = 0; i < t->member_count && script != NULL && known; i++) {
         const struct member *m = &t->members[i];
         known = m->view->id != 0 ||
-                strstr(script, journal_text(t->journal, "(${%s.id})", m->spec->name)) == NULL ||
+                strstr(script, text_printf(t->journal->mem, "(${%s.id})", m->spec->name)) == NULL ||
                 knows_id(t, index, m);
     }
     return known;
@@ -215,7 +218,7 @@ static void on_ended(struct task *node, void *data)
         cluster_note_files(&t->cluster, &st->line, node, st->record);
     }
     cluster_check_restore(&t->cluster, node, error);
-    command_ended(t, st, journal_copy(t->journal, code == 0 ? out : error));
+    command_ended(t, st, text_copy_slice(t->journal->mem, code == 0 ? out : error));
     if (code != 0 && relay_awaits_service(t, st->index)) {
         st->record->phase = STEP_WAITING;
         engine_set(t->engine, &st->trigger, journal_now(t->journal) + SEC_NS);
@@ -314,9 +317,9 @@ void ctl_do(struct timeline *t, size_t index)
     row->step = index;
     size_t row_index = (size_t)(row - t->journal->rows.items);
     const char *name = step_name(t, index);
-    name = journal_text(t->journal, "ctl-%s", strncmp(name, "step-", 5) == 0 ? name + 5 : name);
+    name = text_printf(t->journal->mem, "ctl-%s", strncmp(name, "step-", 5) == 0 ? name + 5 : name);
     if (st->record->firings > 1) {
-        name = journal_text(t->journal, "%s.%zu", name, st->record->firings);
+        name = text_printf(t->journal->mem, "%s.%zu", name, st->record->firings);
     }
     struct call_client *client = call_log_client(&t->journal->calls, name, SOURCE_COMMAND);
     const struct task_start start = {.program = program_of(t, &t->s->steps[index], tool),

@@ -255,7 +255,8 @@ void commands_end(struct timeline *t)
             st->record->endless = true;
             note_unsent(t, st, NULL);
             expect_fill(t, i);
-            st->record->output = journal_copy(t->journal, task_output(st->node, ENV_STDOUT));
+            st->record->output =
+                text_copy_slice(t->journal->mem, task_output(st->node, ENV_STDOUT));
         }
         if (st->client != NULL && t->journal->ops.items[st->record->op].return_ns == NEVER_NS) {
             t->journal->ops.items[st->record->op].service =

@@ -4,6 +4,7 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "scenario/service_addresses.h"
 
 #define CLIENTS "http://" DISCOVERY_ADDRESS ":2379"
@@ -55,8 +56,9 @@ static void on_token(struct task *node, void *data)
 
 void discovery_service_begin(struct timeline *t, void (*ready)(struct timeline *t))
 {
-    const char *words[] = {"--endpoints=" CLIENTS, "put", TOKEN "/_config/size",
-                           journal_text(t->journal, "%llu", (unsigned long long)t->s->discovery)};
+    const char *words[] = {
+        "--endpoints=" CLIENTS, "put", TOKEN "/_config/size",
+        text_printf(t->journal->mem, "%llu", (unsigned long long)t->s->discovery)};
     t->service_ready = ready;
     discovery_service_start(t);
     /* The service is another cluster, so this call is not part of the history. */

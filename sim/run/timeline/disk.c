@@ -9,6 +9,7 @@
  * counts disks instead of entries (cluster/loss_budget.c). */
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 
@@ -71,7 +72,7 @@ static void exceed_budget(struct timeline *t, size_t index, const struct member 
     t->steps[index].beyond_budget = true;
     t->beyond_budget = true;
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                    journal_text(t->journal, "beyond the disk budget: %s", why));
+                    text_printf(t->journal->mem, "beyond the disk budget: %s", why));
 }
 
 /* Counts the step's fault on this member's disk against the disk budget and writes the result to
@@ -98,12 +99,12 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
                            : cluster_can_lose(&t->cluster, m->index, &who);
     if (fits) {
         journal_add_row(t->journal, ROW_STORY, m->spec->name,
-                        journal_text(t->journal, "charged: %s", buf_cstr(&who)));
+                        text_printf(t->journal->mem, "charged: %s", buf_cstr(&who)));
         return true;
     }
     if (recurs(step) && !t->s->unbounded) {
         journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                        journal_text(t->journal, "skipped: %s", buf_cstr(&who)));
+                        text_printf(t->journal->mem, "skipped: %s", buf_cstr(&who)));
         step_not_done(t, index, NOT_DONE_LIMITED, "skipped a member" FOR_BUDGET);
         return false;
     }
@@ -147,8 +148,9 @@ void disk_power_fails(struct timeline *t, struct member *m)
     }
     machine_disk_spare(disk);
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                    journal_text(t->journal, "data loss skipped to stay within the disk budget: %s",
-                                 buf_cstr(&who)));
+                    text_printf(t->journal->mem,
+                                "data loss skipped to stay within the disk budget: %s",
+                                buf_cstr(&who)));
     for (size_t i = 0; i < t->s->step_count; i++) {
         if (falsifies_syncs(&t->steps[i], m)) {
             step_not_done(t, i, NOT_DONE_LIMITED, "lost no data in a power failure" FOR_BUDGET);
@@ -185,9 +187,9 @@ void disk_starts(struct timeline *t, struct member *m)
     }
     if (spared) {
         journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                        journal_text(t->journal,
-                                     "disk faults ended early to stay within the disk budget: %s",
-                                     buf_cstr(&who)));
+                        text_printf(t->journal->mem,
+                                    "disk faults ended early to stay within the disk budget: %s",
+                                    buf_cstr(&who)));
     }
 }
 
@@ -202,15 +204,16 @@ static void found_no_place(struct timeline *t, size_t index, const struct member
         step_not_done(t, index, NOT_DONE_NO_EFFECT, "found no bytes to corrupt");
         return;
     }
-    const char *why = journal_text(
-        t->journal, "found no bytes to corrupt: %s has no %llu durable bytes %s%s", m->spec->name,
-        (unsigned long long)rot->bytes, rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
-        rot->file != NULL ? rot->file : "its log");
+    const char *why =
+        text_printf(t->journal->mem, "found no bytes to corrupt: %s has no %llu durable bytes %s%s",
+                    m->spec->name, (unsigned long long)rot->bytes,
+                    rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
+                    rot->file != NULL ? rot->file : "its log");
     if (step->drawn) {
-        step_refuse(t, index, journal_text(t->journal, "the step %s", why));
+        step_refuse(t, index, text_printf(t->journal->mem, "the step %s", why));
         return;
     }
-    const char *text = journal_text(t->journal, "step %zu %s", index + 1, why);
+    const char *text = text_printf(t->journal->mem, "step %zu %s", index + 1, why);
     rule_broken(t->journal, RULE_STEP,
                 (struct breach){.at = spec->at, .text = text, .name = "disk"});
 }
@@ -270,9 +273,9 @@ void disk_list_idle(struct timeline *t, size_t index)
         const struct member *m = &t->members[mark->member];
         if (machine_disk_fault_is_idle(m->host, mark->number)) {
             step_not_done(t, index, NOT_DONE_NO_EFFECT,
-                          journal_text(t->journal,
-                                       "had no effect: no disk operation of %s matched `%s`",
-                                       m->spec->name, disk_fault_name(mark->kind)));
+                          text_printf(t->journal->mem,
+                                      "had no effect: no disk operation of %s matched `%s`",
+                                      m->spec->name, disk_fault_name(mark->kind)));
         }
     }
 }

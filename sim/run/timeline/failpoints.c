@@ -1,6 +1,7 @@
 #include "timeline/failpoints.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/not_done.h"
 #include "target/target.h"
@@ -24,7 +25,7 @@ static const char *place_of(const struct step_trap *trap)
 static void tell(const struct step_trap *trap, const char *verb)
 {
     struct timeline *t = trap->timeline;
-    const char *text = journal_text(t->journal, "%s %s", verb, place_of(trap));
+    const char *text = text_printf(t->journal->mem, "%s %s", verb, place_of(trap));
     bool crashes = t->s->steps[trap->step].action.kind == ACTION_CRASH_AT;
     journal_add_row(t->journal, ROW_PLAIN, task_of(trap)->name, text)->event =
         crashes ? ROW_SAYS_CRASH : ROW_SAYS_OTHER;
@@ -76,7 +77,7 @@ static void note_fault(const struct step_trap *trap, const struct action *a)
     bool holds = a->kind == ACTION_HOLD;
     struct fault *fault = journal_add_fault(
         t->journal, step_name(t, trap->step), holds ? "hold" : action_rows[a->kind].key,
-        holds ? journal_text(t->journal, "%s %s", name, place_of(trap)) : name);
+        holds ? text_printf(t->journal->mem, "%s %s", name, place_of(trap)) : name);
     st->fault = t->journal->faults.count - 1;
     st->fault_count = 1;
     fault->function = trap->trap.found.function;
@@ -171,8 +172,8 @@ static void give_up(struct timeline *t, size_t index)
     } else if (had_traps && lacks_function(t, a, &why)) {
         const char *reason = buf_cstr(&why);
         buf_add(&text, reason, strcspn(reason, "\n"));
-        t->journal->platform.scenario_error = journal_text(
-            t->journal, "%s:%d:%d: %s", t->s->path, a->at.line, a->at.column, buf_cstr(&why));
+        t->journal->platform.scenario_error = text_printf(
+            t->journal->mem, "%s:%d:%d: %s", t->s->path, a->at.line, a->at.column, buf_cstr(&why));
     } else {
         buf_add_str(&text,
                     had_traps ? "no thread reached the failpoint" : "no member had this role");

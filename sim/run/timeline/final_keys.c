@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 struct reading {
     struct timeline *timeline;
@@ -19,9 +20,9 @@ static void on_read(struct task *node, void *data)
     }
     int code = node->exit_code;
     const char *got =
-        journal_copy(t->journal, task_output(node, code == 0 ? ENV_STDOUT : ENV_STDERR));
+        text_copy_slice(t->journal->mem, task_output(node, code == 0 ? ENV_STDOUT : ENV_STDERR));
     const char *wanted =
-        e->value != NULL ? journal_text(t->journal, "%s\n", members_fill(t, e->value)) : "";
+        e->value != NULL ? text_printf(t->journal->mem, "%s\n", members_fill(t, e->value)) : "";
     bool met = code == 0 && strcmp(got, wanted) == 0;
     got = code == 0 && *got == '\0' ? "the key does not exist" : got;
     t->events->key_read(t->listener, e, met ? NULL : got);
@@ -36,8 +37,8 @@ static void read_key(struct timeline *t, const struct key_expect *e, size_t numb
     struct reading *reading = mem_zalloc(t->mem, 1, sizeof(*reading));
     *reading = (struct reading){t, e};
     t->keys_left++;
-    ctl_launch(t, journal_text(t->journal, "key-%zu", number), ctl_default_members(t), words, 4, 0,
-               on_read, reading);
+    ctl_launch(t, text_printf(t->journal->mem, "key-%zu", number), ctl_default_members(t), words, 4,
+               0, on_read, reading);
 }
 
 bool keys_begin(struct timeline *t)

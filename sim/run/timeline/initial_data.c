@@ -2,6 +2,7 @@
  * after the other. A member that joins later therefore gets it as a snapshot from the leader. */
 #include "impl.h"
 
+#include "base/text.h"
 #include "database/database.h"
 #include "target/target.h"
 
@@ -20,7 +21,7 @@ static void restore_next(struct restoring *r);
 static void give_up(struct timeline *t, const char *why)
 {
     t->members[0].host->platform->trouble =
-        journal_text(t->journal, "`data` could not be restored: %s", why);
+        text_printf(t->journal->mem, "`data` could not be restored: %s", why);
     t->journal->stopping = true;
 }
 
@@ -32,7 +33,8 @@ static void on_restored(struct task *task, void *data)
     }
     machine_disk_put(task->machine, FILE_NAME, slice_of(NULL, 0));
     if (task->exit_code != 0) {
-        give_up(r->timeline, journal_copy(r->timeline->journal, task_output(task, ENV_STDERR)));
+        give_up(r->timeline,
+                text_copy_slice(r->timeline->journal->mem, task_output(task, ENV_STDERR)));
     } else if (r->next < r->timeline->s->listed_count) {
         restore_next(r);
     } else {
@@ -68,7 +70,7 @@ static void restore_next(struct restoring *r)
                                      .ended = on_restored,
                                      .data = r};
     machine_disk_put(m->host, FILE_NAME, buf_slice(&r->file));
-    if (!task_start(task_new(m->host, journal_text(t->journal, "%s-data", m->spec->name)),
+    if (!task_start(task_new(m->host, text_printf(t->journal->mem, "%s-data", m->spec->name)),
                     &start)) {
         give_up(t, "etcd's tool did not start");
     }

@@ -247,7 +247,8 @@ static const char *const *arguments_of(struct timeline *t, const char *line,
     }
     /* child/roles.h recognizes this shell by its trap. */
     return app_line_arguments(
-        shell_waits(line) ? journal_text(t->journal, "trap exit TERM; %s", line) : line, t->mem);
+        shell_waits(line) ? text_printf(t->journal->mem, "trap exit TERM; %s", line) : line,
+        t->mem);
 }
 
 void instance_start(struct instance *instance)
@@ -272,7 +273,7 @@ void instance_start(struct instance *instance)
         return;
     }
     *PUSH(t, vars) = (struct env_var){"QUORATE_INSTANCE",
-                                      journal_text(t->journal, "%zu", instance->spec->number)};
+                                      text_printf(t->journal->mem, "%zu", instance->spec->number)};
     *PUSH(t, vars) = (struct env_var){"QUORATE_HOST", instance->machine->address};
     *PUSH(t, vars) = (struct env_var){"QUORATE_DIR", TASK_OWN_DIR};
     if (instance_serves_load(instance)) {

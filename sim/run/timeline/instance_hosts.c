@@ -1,5 +1,6 @@
 /* The machines of instances: their addresses and names, the faults of their disks, and their state.
  */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 #include "scenario/service_addresses.h"
@@ -7,7 +8,7 @@
 
 const char *instance_address(struct timeline *t, size_t index)
 {
-    return journal_text(t->journal, INSTANCE_ADDRESS_PREFIX "%zu", index + 1);
+    return text_printf(t->journal->mem, INSTANCE_ADDRESS_PREFIX "%zu", index + 1);
 }
 
 void instances_publish(struct timeline *t)
@@ -17,7 +18,8 @@ void instances_publish(struct timeline *t)
         struct dns_record record = {.name = spec->name, .address = instance_address(t, i)};
         platform_set_dns(t->platform, &record);
         /* Parsers of URLs refuse a name whose last part is a number. */
-        record.name = journal_text(t->journal, "%s-%zu", t->s->apps[spec->app].name, spec->number);
+        record.name =
+            text_printf(t->journal->mem, "%s-%zu", t->s->apps[spec->app].name, spec->number);
         platform_set_dns(t->platform, &record);
     }
 }
@@ -48,16 +50,16 @@ static void begin_fault(struct step_state *st, size_t index, const struct disk_f
     if (number != 0) {
         *PUSH(t, st->instances.disk_faults) = (struct disk_mark){index, number, fault.kind};
     } else if (!t->s->steps[st->index].drawn) {
-        const char *text =
-            journal_text(t->journal, "step %zu found no durable bytes to corrupt on the disk of %s",
-                         st->index + 1, t->s->instances[index].name);
+        const char *text = text_printf(
+            t->journal->mem, "step %zu found no durable bytes to corrupt on the disk of %s",
+            st->index + 1, t->s->instances[index].name);
         rule_broken(t->journal, RULE_STEP,
                     (struct breach){.at = spec->at, .text = text, .name = "disk"});
     } else if (t->s->steps[st->index].is_literal) {
         step_refuse(t, st->index,
-                    journal_text(t->journal,
-                                 "the step found no durable bytes to corrupt on the disk of %s",
-                                 t->s->instances[index].name));
+                    text_printf(t->journal->mem,
+                                "the step found no durable bytes to corrupt on the disk of %s",
+                                t->s->instances[index].name));
     }
 }
 
@@ -88,9 +90,9 @@ void instance_disks_list_idle(const struct step_state *st)
         const struct machine *machine = t->instances[mark->member].machine;
         if (machine_disk_fault_is_idle(machine, mark->number)) {
             step_not_done(t, st->index, NOT_DONE_NO_EFFECT,
-                          journal_text(t->journal,
-                                       "had no effect: no disk operation of %s matched `%s`",
-                                       machine->name, disk_fault_name(mark->kind)));
+                          text_printf(t->journal->mem,
+                                      "had no effect: no disk operation of %s matched `%s`",
+                                      machine->name, disk_fault_name(mark->kind)));
         }
     }
 }
@@ -128,7 +130,7 @@ static const char *links_of(struct timeline *t, const struct machine *own)
         }
         bool to = machine_link_is(own, other, LINK_IS_OPEN);
         bool from = machine_link_is(other, own, LINK_IS_OPEN);
-        buf_printf(&text, "%s%s %s", text.len > 0 ? ", " : "", other->name,
+        buf_printf(&text, "%s%s %s", text_comma(text.len), other->name,
                    to && from ? "open"
                    : to       ? "open only towards it"
                    : from     ? "open only from it"
@@ -146,11 +148,11 @@ static void note_plaintext(struct timeline *t, size_t index)
         instance != NULL && (instance->app->tool != APP_NO_TOOL || instance_serves_load(instance));
     if (task->plaintext_port != 0 && journal_has_tls_port(t->journal) && !is_allowed) {
         journal_add_caveat(t->journal, CAVEAT_PLAINTEXT,
-                           journal_text(t->journal,
-                                        "%s bypassed TLS: it used a member's plaintext port %u, "
-                                        "which is for the built-in clients; let it use "
-                                        "ETCDCTL_ENDPOINTS",
-                                        task->name, task->plaintext_port),
+                           text_printf(t->journal->mem,
+                                       "%s bypassed TLS: it used a member's plaintext port %u, "
+                                       "which is for the built-in clients; let it use "
+                                       "ETCDCTL_ENDPOINTS",
+                                       task->name, task->plaintext_port),
                            1);
     }
 }
@@ -178,9 +180,9 @@ void instances_survey(struct timeline *t)
         view->traffic_ns = task->traffic_ns;
         view->process = task->state == TASK_NEW       ? "never started"
                         : task->state == TASK_RUNNING ? "running"
-                        : task->state == TASK_KILLED
-                            ? "killed"
-                            : journal_text(t->journal, "exited %s", app_process_end_words(process));
+                        : task->state == TASK_KILLED  ? "killed"
+                                                      : text_printf(t->journal->mem, "exited %s",
+                                                                    app_process_end_words(process));
         view->disk = machine_disk_is(task->machine, DISK_IS_WELL) ? "works" : "has a fault";
         view->links = links_of(t, task->machine);
         view->tail = app_process_tail(process);

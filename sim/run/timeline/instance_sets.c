@@ -1,4 +1,5 @@
 /* The instances that the words of steps and conditions mean. Bit i of a set is instance i. */
+#include "base/text.h"
 #include "impl.h"
 #include "timeline/instances.h"
 
@@ -85,7 +86,7 @@ const char *hosts_named(struct timeline *t, uint64_t members, uint64_t instances
     buf_add_str(&text, members_named(t, members));
     for (size_t i = 0; i < instance_machine_count(t); i++) {
         if ((instances & bit(i)) != 0) {
-            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "",
+            buf_printf(&text, "%s%s", text_comma(text.len),
                        i < t->s->instance_count ? t->s->instances[i].name : COMMAND_NAME);
         }
     }

@@ -4,6 +4,7 @@
 #include "timeline/instances.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 /* Without `until`, the run ends when a restarted instance has not been ready for so long. */
 #define PATIENCE_NS (2 * MIN_NS)
@@ -33,7 +34,7 @@ static void tell(struct timeline *t, enum row_event event, const char *verb, uin
 {
     if (set != 0) {
         journal_add_step_row(t->journal, event, 0,
-                             journal_text(t->journal, "%s %s", verb, hosts_named(t, 0, set)));
+                             text_printf(t->journal->mem, "%s %s", verb, hosts_named(t, 0, set)));
     }
 }
 
@@ -91,8 +92,8 @@ static void bring_up(struct engine_event *event)
         finish(st);
         return;
     }
-    st->record->got = journal_text(t->journal, "%s was not ready again when the run ended",
-                                   hosts_named(t, 0, st->instances.away));
+    st->record->got = text_printf(t->journal->mem, "%s was not ready again when the run ended",
+                                  hosts_named(t, 0, st->instances.away));
     st->instances.awaits_ready = true;
     t->watched++;
     wait_then(st, PATIENCE_NS, give_up);

@@ -1,6 +1,7 @@
 /* Adds the learners of the scenario during the warm-up, one after the other, with `member add`. */
 #include "impl.h"
 
+#include "base/text.h"
 #include "pb/rpc.pb-c.h"
 
 #define LOOK_NS (250 * MS_NS)
@@ -47,8 +48,8 @@ static void look(struct engine_event *event)
     if (!m->view->added && leader != SIZE_MAX) {
         const char *words[] = {"member",    "add",         m->spec->name,
                                "--learner", "--peer-urls", m->spec->peer_url};
-        ctl_launch(t, journal_text(t->journal, "add-learner-%zu", ++t->learner_tries), bit(leader),
-                   words, 6, 0, on_added, m);
+        ctl_launch(t, text_printf(t->journal->mem, "add-learner-%zu", ++t->learner_tries),
+                   bit(leader), words, 6, 0, on_added, m);
         return;
     }
     if (m->view->added && !m->view->ever_started) {

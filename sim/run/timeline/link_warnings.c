@@ -4,6 +4,7 @@
  * difference is reported only once programs run at both ends of such a link, so `all` gets no
  * warning for a member that stays down. */
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "links.h"
 #include "timeline/instances.h"
@@ -75,8 +76,8 @@ static void warn(struct timeline *t, size_t index, const char *what, const char 
 {
     struct buf title = {.mem = t->mem};
     journal_not_done(t->journal, NOT_DONE_OTHER_LINKS, t->s->steps[index].at.line,
-                     journal_text(t->journal, "\"%s\" %s: %s",
-                                  scenario_step_title(t->s, index, &title), what, advice));
+                     text_printf(t->journal->mem, "\"%s\" %s: %s",
+                                 scenario_step_title(t->s, index, &title), what, advice));
     buf_fini(&title);
 }
 
@@ -180,7 +181,7 @@ void link_warnings_begin(struct timeline *t, size_t index, const struct link_lis
     if (a->link.clients && links->pairs.count > 0 &&
         end_members(link_end_of(t, a, 0, READ_AS_DEFINED)) !=
             end_members(link_end_of(t, a, 1, READ_AS_DEFINED))) {
-        warn(t, index, journal_text(t->journal, "hits %s", links_named(t, links, roles)),
+        warn(t, index, text_printf(t->journal->mem, "hits %s", links_named(t, links, roles)),
              "`clients: true` takes the members of both ends; remove it, and write `clients` as "
              "one end, as in `clients -> n1`");
         return;

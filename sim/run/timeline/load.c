@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "scenario/edges.h"
 
 #define ADDRESSES 250
@@ -13,10 +14,10 @@ static struct load_client *client_new_in(struct timeline *t, size_t group, size_
     struct load_client *client = PUSH(t, t->clients);
     size_t n = t->clients.count - 1;
     const char *address =
-        journal_text(t->journal, "10.254.%zu.%zu", n / ADDRESSES, n % ADDRESSES + 1);
+        text_printf(t->journal->mem, "10.254.%zu.%zu", n / ADDRESSES, n % ADDRESSES + 1);
     *client =
         (struct load_client){.timeline = t, .load = true, .group = group, .number = number + 1};
-    client->name = journal_text(t->journal, "%s.%zu", t->s->loads[group].name, number + 1);
+    client->name = text_printf(t->journal->mem, "%s.%zu", t->s->loads[group].name, number + 1);
     struct machine *host = client_machine_new(t, client->name, address);
     client->node = task_new(host, client->name);
     /* The machine of a client is never busy. Otherwise a client with recorded requests would send
@@ -141,28 +142,30 @@ static void add_request_arguments(struct timeline *t, const struct load_client *
         load->rate > 0 ? (int64_t)load->clients * load->rate_ns / (int64_t)load->rate : 0;
     *PUSH(t, *args) = mix_of(t, load);
     *PUSH(t, *args) = client_timeout_flag(t, load->timeout_ns);
-    *PUSH(t, *args) = journal_text(j, "--key=" LOAD_KEY_PREFIX "%zu", client->group + 1);
-    *PUSH(t, *args) = journal_text(j, "--keys=%llu", (unsigned long long)load->keys);
-    *PUSH(t, *args) = journal_text(j, "--zipf-tenths=%u", load->zipf_tenths);
-    *PUSH(t, *args) = journal_text(j, "--value-bytes=%llu", (unsigned long long)load->value_min);
+    *PUSH(t, *args) = text_printf(j->mem, "--key=" LOAD_KEY_PREFIX "%zu", client->group + 1);
+    *PUSH(t, *args) = text_printf(j->mem, "--keys=%llu", (unsigned long long)load->keys);
+    *PUSH(t, *args) = text_printf(j->mem, "--zipf-tenths=%u", load->zipf_tenths);
     *PUSH(t, *args) =
-        journal_text(j, "--value-bytes-max=%llu", (unsigned long long)load->value_max);
-    *PUSH(t, *args) = journal_text(j, "--interval-ns=%lld", (long long)interval);
-    *PUSH(t, *args) = journal_text(j, "--calling=%s", load->open ? "open" : "paced");
-    *PUSH(t, *args) = journal_text(j, "--session=%s", load->fresh ? "fresh" : "lasting");
+        text_printf(j->mem, "--value-bytes=%llu", (unsigned long long)load->value_min);
+    *PUSH(t, *args) =
+        text_printf(j->mem, "--value-bytes-max=%llu", (unsigned long long)load->value_max);
+    *PUSH(t, *args) = text_printf(j->mem, "--interval-ns=%lld", (long long)interval);
+    *PUSH(t, *args) = text_printf(j->mem, "--calling=%s", load->open ? "open" : "paced");
+    *PUSH(t, *args) = text_printf(j->mem, "--session=%s", load->fresh ? "fresh" : "lasting");
     if (load->silent_ns > 0) {
-        *PUSH(t, *args) = journal_text(j, "--sending-ns=%lld", (long long)load->sending_ns);
-        *PUSH(t, *args) = journal_text(j, "--silent-ns=%lld", (long long)load->silent_ns);
+        *PUSH(t, *args) = text_printf(j->mem, "--sending-ns=%lld", (long long)load->sending_ns);
+        *PUSH(t, *args) = text_printf(j->mem, "--silent-ns=%lld", (long long)load->silent_ns);
     }
     if (t->s->avoided != 0) {
-        *PUSH(t, *args) = journal_text(j, "--avoided=%llu", (unsigned long long)t->s->avoided);
+        *PUSH(t, *args) = text_printf(j->mem, "--avoided=%llu", (unsigned long long)t->s->avoided);
     }
     if (sends_edges(load)) {
         add_edge_arguments(t, load, args);
     }
     if (load->retries > 0) {
-        *PUSH(t, *args) = journal_text(j, "--retries=%llu", (unsigned long long)load->retries);
-        *PUSH(t, *args) = journal_text(j, "--retry-pause-ns=%lld", (long long)load->retry_pause_ns);
+        *PUSH(t, *args) = text_printf(j->mem, "--retries=%llu", (unsigned long long)load->retries);
+        *PUSH(t, *args) =
+            text_printf(j->mem, "--retry-pause-ns=%lld", (long long)load->retry_pause_ns);
     }
 }
 
@@ -172,18 +175,19 @@ static void client_begin(struct timeline *t, struct load_client *client)
     bool holds = load->hold != HOLD_NOTHING;
     struct arguments args = {0};
     *PUSH(t, args) = "load";
-    *PUSH(t, args) = journal_text(t->journal, "--name=%s", client->name);
+    *PUSH(t, args) = text_printf(t->journal->mem, "--name=%s", client->name);
     if (holds) {
         holder_add_arguments(t, client, &args);
     } else {
         add_request_arguments(t, client, &args);
     }
-    *PUSH(t, args) = journal_text(t->journal, "--endpoints=%s", endpoints_of(t, &load->endpoints));
+    *PUSH(t, args) =
+        text_printf(t->journal->mem, "--endpoints=%s", endpoints_of(t, &load->endpoints));
     if (load->balancer != NULL) {
-        *PUSH(t, args) = journal_text(t->journal, "--balancer=%s", load->balancer);
+        *PUSH(t, args) = text_printf(t->journal->mem, "--balancer=%s", load->balancer);
     }
     if (load->user != NULL) {
-        *PUSH(t, args) = journal_text(t->journal, "--user=%s", load->user);
+        *PUSH(t, args) = text_printf(t->journal->mem, "--user=%s", load->user);
     } else if (t->journal->calls.root_login != NULL && !holds) {
         *PUSH(t, args) = "--asks-login=1";
     }
@@ -211,7 +215,7 @@ struct task *client_repeat(const struct load_client *client)
     struct load_client *copy = mem_alloc(t->mem, sizeof(*copy));
     *copy = *client;
     memset(&copy->ops, 0, sizeof(copy->ops));
-    copy->name = journal_text(t->journal, "%s-again", client->name);
+    copy->name = text_printf(t->journal->mem, "%s-again", client->name);
     copy->node = task_new(client->node->machine, copy->name);
     (copy->load ? client_begin : probe_begin)(t, copy);
     return copy->node;

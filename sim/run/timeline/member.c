@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "cluster/tls.h"
 #include "impl.h"
 #include "journal/crash_lines.h"
@@ -187,7 +188,7 @@ static void exited(struct timeline *t, struct member *m)
     const char *why = logged_last(t->mem, m->view, PRINTED_LINES);
     const char *text = code == DRIVER_HALTED
                            ? "has halted according to its driver, and is killed"
-                           : journal_text(t->journal, "exits by itself, code %d", code);
+                           : text_printf(t->journal->mem, "exits by itself, code %d", code);
     struct row *row = journal_add_member_row(t->journal, ROW_PLAIN, ROW_SAYS_EXIT, m->index, text);
     const char *last = logged_last(t->mem, m->view, 1);
     row->detail = *why != '\0' && !repeats_exit(t->journal, m, last) ? why : NULL;
@@ -225,8 +226,8 @@ static void note_unknown_error(struct journal *journal, const struct member *m)
                                   .lines = {.mem = journal->mem},
                                   .message = {.mem = journal->mem}};
     const struct slice recent = recent_output_of(&m->recent, printed, journal_now(journal));
-    m->view->final_lines = journal_copy(journal, reason_for_end(printed));
-    m->view->final_log = journal_copy(journal, last_words_log(report.log));
+    m->view->final_lines = text_copy_slice(journal->mem, reason_for_end(printed));
+    m->view->final_log = text_copy_slice(journal->mem, last_words_log(report.log));
     if (panic.len > 0 || m->node->state != TASK_EXITED ||
         !crash_report_find(printed, recent, m->view->exit_code, &report)) {
         buf_add_str(&report.lines, m->view->final_lines);
@@ -234,7 +235,7 @@ static void note_unknown_error(struct journal *journal, const struct member *m)
     m->view->crash_message = report.message.len > 0 ? buf_cstr(&report.message) : NULL;
     m->view->last_lines = buf_cstr(&report.lines);
     const struct slice log = panic.len > 0 ? report.log : crash_log_of(recent, m->view->exit_code);
-    m->view->last_log = journal_copy(journal, last_words_log(log));
+    m->view->last_log = text_copy_slice(journal->mem, last_words_log(log));
 }
 
 void member_finish_stop(struct timeline *t, const struct member *m)
@@ -260,7 +261,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
         note_unknown_error(t->journal, m);
     } else {
         m->view->last_lines =
-            journal_copy(t->journal, reason_for_end(task_output(m->node, ENV_STDERR)));
+            text_copy_slice(t->journal->mem, reason_for_end(task_output(m->node, ENV_STDERR)));
     }
     overlaps_note_exit(t, HOST_MEMBER, m->index);
     failpoint_holds_end(t, m);
@@ -268,7 +269,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
     role_record(t, m, true);
     if (m->node->state == TASK_ABORTED) {
         note_exit(t, m, -SIGABRT,
-                  journal_text(t->journal, "%s: %s", m->node->fault, m->node->fault_text));
+                  text_printf(t->journal->mem, "%s: %s", m->node->fault, m->node->fault_text));
         t->journal->stopping =
             true; /* the event loop (run.c) reports why the process was aborted */
     } else if (!m->view->stopping && m->node->state == TASK_KILLED) {

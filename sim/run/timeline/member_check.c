@@ -1,6 +1,7 @@
 #include "timeline/member_check.h"
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/command.h"
 #include "journal/member_sets.h"
@@ -238,7 +239,8 @@ static void on_response(struct task *task, void *data)
                        responses_of(t, d->member)->served_ns < c->sent_ns;
     if (task->exit_code != 0 || c->was_passed_on) {
         c->failures++;
-        c->error = journal_copy(t->journal, last_lines_of(task_output(task, ENV_STDERR), 1));
+        c->error =
+            text_copy_slice(t->journal->mem, last_lines_of(task_output(task, ENV_STDERR), 1));
         look_after(c, RETRY_NS);
         return;
     }
@@ -269,7 +271,7 @@ static size_t write_command(const struct member_check *c, enum demand_kind kind,
         words[count++] = is_store ? "put" : "del";
         words[count++] = KEY;
         if (is_store) {
-            words[count++] = journal_text(journal, "%zu", number);
+            words[count++] = text_printf(journal->mem, "%zu", number);
         }
     } else if (is_store) {
         words[count++] = "get";
@@ -291,7 +293,7 @@ static void send_request(struct member_check *c, const struct member_demand *d)
     const char *words[4];
     const size_t count = write_command(c, d->kind, number, words);
     c->sent_ns = journal_now(t->journal);
-    ctl_launch(t, journal_text(t->journal, KEY ".%zu", number), bit(d->member), words, count,
+    ctl_launch(t, text_printf(t->journal->mem, KEY ".%zu", number), bit(d->member), words, count,
                c->failures, on_response, c);
 }
 
@@ -355,8 +357,8 @@ static bool check_files(const struct member_check *c, const struct member *m)
         return false;
     }
     for (; file.name != NULL; file = temporary_file_find(m)) {
-        const char *text = journal_text(
-            journal,
+        const char *text = text_printf(
+            journal->mem,
             "%llds after it has caught up, %s still has the temporary file %s\n"
             "a relay checks each member before it restarts any, which could remove the file",
             (long long)(most_ns / SEC_NS), m->spec->name, file.name);
@@ -477,7 +479,7 @@ void member_check_step(struct timeline *t, size_t index)
 {
     const uint64_t voters = voters_in(t->journal, journal_running(t->journal));
     journal_add_row(t->journal, ROW_STORY, "step",
-                    journal_text(t->journal, "the relay checks the members that run: %s",
-                                 voters != 0 ? members_named(t, voters) : "none"));
+                    text_printf(t->journal->mem, "the relay checks the members that run: %s",
+                                voters != 0 ? members_named(t, voters) : "none"));
     (void)begin(t, voters, index);
 }

@@ -1,5 +1,6 @@
 /* Turns the events that members report into rows of the output, and has predicates of steps checked
  * again. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 #include "scenario/driver.h"
@@ -151,10 +152,10 @@ static void tell_boot(struct timeline *t, struct member *m, const struct obs_eve
     bool is_first = e->boot.boot == 1 && e->boot.term == 0;
     journal_add_member_row(
         t->journal, ROW_STORY, is_first ? ROW_SAYS_FIRST_BOOT : ROW_SAYS_BOOT, m->index,
-        journal_text(t->journal, "boot %llu, term %llu, log %llu..%llu, commit %llu",
-                     (unsigned long long)e->boot.boot, (unsigned long long)e->boot.term,
-                     (unsigned long long)e->boot.first, (unsigned long long)e->boot.last,
-                     (unsigned long long)e->boot.commit));
+        text_printf(t->journal->mem, "boot %llu, term %llu, log %llu..%llu, commit %llu",
+                    (unsigned long long)e->boot.boot, (unsigned long long)e->boot.term,
+                    (unsigned long long)e->boot.first, (unsigned long long)e->boot.last,
+                    (unsigned long long)e->boot.commit));
 }
 
 static void tell_snapshot(struct timeline *t, struct member *m, const struct obs_event *e)
@@ -163,9 +164,9 @@ static void tell_snapshot(struct timeline *t, struct member *m, const struct obs
     static const enum row_event events[] = {ROW_SAYS_SNAPSHOT_TAKEN, ROW_SAYS_SNAPSHOT_INSTALLED,
                                             ROW_SAYS_SNAPSHOT_RESTORED};
     journal_add_member_row(t->journal, ROW_STORY, events[e->snapshot.what], m->index,
-                           journal_text(t->journal, "%s a snapshot at %llu",
-                                        words[e->snapshot.what],
-                                        (unsigned long long)e->snapshot.index));
+                           text_printf(t->journal->mem, "%s a snapshot at %llu",
+                                       words[e->snapshot.what],
+                                       (unsigned long long)e->snapshot.index));
 }
 
 void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e)

@@ -134,9 +134,9 @@ void metrics_begin(struct timeline *t)
     }
     for (size_t i = 0; i < t->member_count; i++) {
         struct member *m = &t->members[i];
-        const char *args[] = {journal_text(t->journal, "probe-metrics-%s", m->spec->name),
-                              m->spec->client_url,
-                              journal_text(t->journal, "%lld", (long long)t->s->probe.metrics_ns)};
+        const char *args[] = {
+            text_printf(t->journal->mem, "probe-metrics-%s", m->spec->name), m->spec->client_url,
+            text_printf(t->journal->mem, "%lld", (long long)t->s->probe.metrics_ns)};
         const struct task_start start = {
             .program = &program, .args = args, .arg_count = 3, .printed = on_printed, .data = m};
         if (m->spec->startable) {

@@ -1,5 +1,6 @@
 /* Begins and ends the network faults of steps, and tells the oracle about them. */
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "links.h"
 
@@ -216,7 +217,7 @@ struct network_hit network_begin(struct timeline *t, size_t index, const char *l
     }
     hit.client_links = client_links_of(t, a, &links, roles, sides[0] | sides[1]);
     const char *names = words_tell_links(a) ? "" : links_named(t, &links, roles);
-    hit.links = *names != '\0' ? journal_text(t->journal, "hits %s", names) : NULL;
+    hit.links = *names != '\0' ? text_printf(t->journal->mem, "hits %s", names) : NULL;
     mem_free(t->mem, links.pairs.items);
     mem_free(t->mem, roles);
     return hit;

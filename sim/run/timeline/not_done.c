@@ -1,4 +1,5 @@
 /* Lists the steps that were not carried out as written. */
+#include "base/text.h"
 #include "impl.h"
 
 struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_kind kind,
@@ -15,8 +16,8 @@ struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_k
     kind = kind == NOT_DONE_SKIPPED && step->drawn ? NOT_DONE_LIMITED : kind;
     struct not_done *entry = journal_not_done(
         t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,
-        journal_text(t->journal, "%s\"%s\" %s", step->is_literal ? "the requested step " : "",
-                     scenario_step_title(t->s, index, &title), why));
+        text_printf(t->journal->mem, "%s\"%s\" %s", step->is_literal ? "the requested step " : "",
+                    scenario_step_title(t->s, index, &title), why));
     buf_fini(&title);
     return entry;
 }
@@ -24,7 +25,8 @@ struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_k
 void step_refuse(struct timeline *t, size_t index, const char *why)
 {
     t->steps[index].refusal = why;
-    journal_add_row(t->journal, ROW_PLAIN, "step", journal_text(t->journal, "refused: %s", why));
+    journal_add_row(t->journal, ROW_PLAIN, "step",
+                    text_printf(t->journal->mem, "refused: %s", why));
 }
 
 void steps_note_trapped(struct timeline *t, const struct member *m)
@@ -46,7 +48,7 @@ static void list_misses(struct timeline *t, size_t index)
             step_not_done(t, index, NOT_DONE_NO_MEMBER, why);
         } else {
             journal_not_done(t->journal, NOT_DONE_NO_MEMBER, 0,
-                             journal_text(t->journal, "a random fault %s", why));
+                             text_printf(t->journal->mem, "a random fault %s", why));
         }
     }
 }
@@ -86,7 +88,7 @@ static void list_idle_port(struct timeline *t, size_t index)
         why = "is a client port; write `clients` as the sender, as in `clients -> n1`";
     }
     step_not_done(t, index, NOT_DONE_NO_EFFECT,
-                  journal_text(t->journal, "had no effect: %d %s", (int)port, why));
+                  text_printf(t->journal->mem, "had no effect: %d %s", (int)port, why));
 }
 
 void steps_list_not_done(struct timeline *t)
@@ -100,8 +102,8 @@ void steps_list_not_done(struct timeline *t)
         if (whole && t->s->steps[i].action.kind == ACTION_TRAP && spared != 0 &&
             st->record->misses < st->record->firings) {
             step_not_done(t, i, NOT_DONE_NO_EFFECT,
-                          journal_text(t->journal, "had no effect: %s did not reach that point",
-                                       members_named(t, spared)));
+                          text_printf(t->journal->mem, "had no effect: %s did not reach that point",
+                                      members_named(t, spared)));
         }
         const struct action *a = &t->s->steps[i].action;
         if (a->kind == ACTION_LINK && a->link.fault.messages != 0 && st->record->firings > 0 &&

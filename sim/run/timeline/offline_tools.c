@@ -1,4 +1,5 @@
 /* Commands for which an unmodified server's own tool runs in the place of quoratectl. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/command.h"
 #include "load/downgrade.h"
@@ -47,8 +48,8 @@ const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command to
     /* The results of earlier steps were not known when the paths were checked before the run. */
     for (size_t i = 0; i < start->arg_count && !journal_can(t->journal, HAS_PRIVATE_FILES); i++) {
         if (target_path_leads_outside(start->args[i])) {
-            return journal_text(t->journal, "\"%s\" may lie outside of the run's directory",
-                                start->args[i]);
+            return text_printf(t->journal->mem, "\"%s\" may lie outside of the run's directory",
+                               start->args[i]);
         }
     }
     bool is_missing = !is_built_in(t, index, tool) && path_of(t, index, tool) == NULL;
@@ -77,17 +78,18 @@ bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint6
         cluster_add_endpoints(&t->cluster, via, &endpoints);
         args[count++] = buf_cstr(&endpoints);
         if (password != NULL) {
-            args[count++] = journal_text(t->journal, "--user=root:%s", password);
+            args[count++] = text_printf(t->journal->mem, "--user=root:%s", password);
         }
     }
     for (size_t i = 0; i < start.arg_count; i++) {
         bool is_previous = tool >= TOOL_MIGRATE && strcmp(start.args[i], "previous") == 0;
         int minor = target_api_minor(server_of(t, index));
-        args[count++] = is_previous ? journal_text(t->journal, "3.%d", minor - 1) : start.args[i];
+        args[count++] =
+            is_previous ? text_printf(t->journal->mem, "3.%d", minor - 1) : start.args[i];
     }
     for (size_t i = 0; i < 2 && tool == TOOL_RESTORE; i++) {
         if (ctl_line_flag(&t->steps[index].line, defaults[i][0]) == NULL) {
-            args[count++] = journal_text(t->journal, "--%s=%s", defaults[i][0], defaults[i][1]);
+            args[count++] = text_printf(t->journal->mem, "--%s=%s", defaults[i][0], defaults[i][1]);
         }
     }
     start.args = args;

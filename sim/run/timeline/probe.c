@@ -6,6 +6,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/root_login.h"
 #include "load/note.h"
 
@@ -18,8 +19,8 @@ static void probe_make(struct timeline *t, const char *kind, enum service servic
     struct load_client *probe = &t->probes[t->probe_count];
     *probe = (struct load_client){.timeline = t, .kind = kind, .service = service};
     probe->interval_ns = interval_ns;
-    probe->name = journal_text(t->journal, "probe-%s", kind);
-    const char *address = journal_text(t->journal, "10.255.0.%d", (int)t->probe_count + 2);
+    probe->name = text_printf(t->journal->mem, "probe-%s", kind);
+    const char *address = text_printf(t->journal->mem, "10.255.0.%d", (int)t->probe_count + 2);
     probe->node = task_new(client_machine_new(t, probe->name, address), probe->name);
     t->probe_count++;
 }
@@ -41,8 +42,8 @@ const char *client_timeout_flag(struct timeline *t, int64_t given_ns)
             timeout_ns = limit_ns > timeout_ns ? limit_ns : timeout_ns;
         }
     }
-    return journal_text(t->journal, "--timeout-ns=%lld",
-                        (long long)(given_ns > 0 ? given_ns : timeout_ns));
+    return text_printf(t->journal->mem, "--timeout-ns=%lld",
+                       (long long)(given_ns > 0 ? given_ns : timeout_ns));
 }
 
 static const char *endpoints_flag(struct timeline *t, enum service service)
@@ -63,11 +64,11 @@ void probe_begin(struct timeline *t, struct load_client *probe)
 {
     const char *args[] = {
         "load",
-        journal_text(t->journal, "--kind=%s", probe->kind),
-        journal_text(t->journal, "--name=%s", probe->name),
+        text_printf(t->journal->mem, "--kind=%s", probe->kind),
+        text_printf(t->journal->mem, "--name=%s", probe->name),
         "--key=probe",
         client_timeout_flag(t, 0),
-        journal_text(t->journal, "--interval-ns=%lld", (long long)probe->interval_ns),
+        text_printf(t->journal->mem, "--interval-ns=%lld", (long long)probe->interval_ns),
         endpoints_flag(t, probe->service),
         "--asks-login=1",
     };
@@ -137,12 +138,13 @@ static void ended(struct journal *journal, const struct load_client *client,
     bool whole = (workload_traits(slice_str(op->kind)) & WORK_LIST_RESULT) != 0;
     journal_end_op(journal, index, note->outcome,
                    note->text.len == 0 ? ""
-                   : whole             ? journal_copy(journal, note->text)
+                   : whole             ? text_copy_slice(journal->mem, note->text)
                                        : journal_value(journal, note->text));
     op->revision = note->revision;
     if (note->partial_result != NULL) {
-        op->partial_result =
-            note->partial_result->len > 0 ? journal_copy(journal, *note->partial_result) : "";
+        op->partial_result = note->partial_result->len > 0
+                                 ? text_copy_slice(journal->mem, *note->partial_result)
+                                 : "";
     }
 }
 
@@ -180,7 +182,7 @@ static void on_note(void *data, const void *told)
             .subject = note->subject,
             .held = note->held,
             .exchange = copy_exchange(t->journal, note->exchange),
-            .text = note->text.len > 0 ? journal_copy(t->journal, note->text) : ""};
+            .text = note->text.len > 0 ? text_copy_slice(t->journal->mem, note->text) : ""};
         break;
     }
 }

@@ -1,16 +1,18 @@
 /* The URLs at which clients reach instances: etcd's proxies, and applications that serve `load`. */
+#include "base/text.h"
 #include "impl.h"
 #include "timeline/instances.h"
 
 const char *proxy_address(const struct instance *proxy)
 {
     const int port = proxy->app->tool != APP_NO_TOOL ? PROXY_PORT : SCENARIO_CLIENT_PORT;
-    return journal_text(proxy->process.timeline->journal, "%s:%d", proxy->machine->address, port);
+    return text_printf(proxy->process.timeline->journal->mem, "%s:%d", proxy->machine->address,
+                       port);
 }
 
 const char *proxy_url(const struct instance *proxy)
 {
-    return journal_text(proxy->process.timeline->journal, "http://%s", proxy_address(proxy));
+    return text_printf(proxy->process.timeline->journal->mem, "http://%s", proxy_address(proxy));
 }
 
 bool instance_serves_load(const struct instance *instance)

@@ -1,5 +1,6 @@
 /* Watches for the events of `reaches`. It only looks, and so changes nothing in a run. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "target/target.h"
 
@@ -84,7 +85,7 @@ void reaches_end(struct timeline *t)
         journal->reach = MAX(journal->reach, result);
         if (result == REACH_MISSED) {
             journal_not_done(journal, NOT_DONE_UNREACHED, reach->at.line,
-                             journal_text(journal, "never seen: %s", reach->text));
+                             text_printf(journal->mem, "never seen: %s", reach->text));
         }
     }
 }

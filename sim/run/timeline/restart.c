@@ -1,5 +1,6 @@
 /* `restart` ends its members together and starts them again. `rolling-restart` does so with one
  * member at a time, and waits until it has joined. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Without `until`, the run ends when a member has not joined for so long. */
@@ -70,7 +71,7 @@ static void take_down(struct engine_event *event)
     st->restart.left &= ~st->restart.away;
     if (rolling) {
         st->record->title =
-            journal_text(t->journal, "restart %s", members_named(t, st->restart.away));
+            text_printf(t->journal->mem, "restart %s", members_named(t, st->restart.away));
         journal_add_step_row(t->journal, ROW_SAYS_OTHER, st->restart.away, st->record->title);
     }
     action_end_members(t, st->index, st->restart.away);
@@ -96,14 +97,14 @@ static void bring_up(struct engine_event *event)
         struct member *m = &t->members[i];
         if ((st->restart.away & bit(i)) != 0 && !m->view->running && m->host != NULL) {
             journal_add_step_row(t->journal, ROW_SAYS_HARMLESS, bit(i),
-                                 journal_text(t->journal, "start %s", m->spec->name));
+                                 text_printf(t->journal->mem, "start %s", m->spec->name));
             (void)timeline_start_member(t, m, a);
         } else if ((st->restart.away & bit(i)) != 0 && m->view->running &&
                    (a->flags.count > 0 || a->program != NULL)) {
             step_not_done(
                 t, st->index, NOT_DONE_SKIPPED,
-                journal_text(
-                    t->journal,
+                text_printf(
+                    t->journal->mem,
                     "could not give %s its flags or binary, because another step had started it",
                     m->spec->name));
         }
@@ -112,8 +113,8 @@ static void bring_up(struct engine_event *event)
         step_finish(t, st->index);
         return;
     }
-    st->record->got = journal_text(t->journal, "%s had not joined again when the run ended",
-                                   members_named(t, st->restart.away));
+    st->record->got = text_printf(t->journal->mem, "%s had not joined again when the run ended",
+                                  members_named(t, st->restart.away));
     st->restart.joining = true;
     t->watched++;
     if (!follows_readiness(t)) { /* the controller has its own time limit */

@@ -4,6 +4,7 @@
  * can be read, for the check that no acknowledged write is missing. Progress is not demanded if too
  * few voters for a quorum can be started. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 #include "journal/incident.h"
@@ -18,9 +19,9 @@ static bool has_succeeded(struct timeline *t, const char *command, struct task *
     t->settle_error =
         node->exit_code == 0
             ? NULL
-            : journal_text(t->journal,
-                           "the last command of the recovery phase, %s, failed with: %.*s", command,
-                           (int)error.len, (const char *)error.ptr);
+            : text_printf(t->journal->mem,
+                          "the last command of the recovery phase, %s, failed with: %.*s", command,
+                          (int)error.len, (const char *)error.ptr);
     return node->exit_code == 0;
 }
 
@@ -95,7 +96,8 @@ static void read_all(struct timeline *t)
 {
     const char *words[SETTLE_READ_WORDS];
     size_t count = settle_read_command(t, words);
-    command(t, journal_text(t->journal, "ledger-%zu", ++t->ledger_tries), words, count, on_read);
+    command(t, text_printf(t->journal->mem, "ledger-%zu", ++t->ledger_tries), words, count,
+            on_read);
 }
 
 static void on_put(struct task *node, void *data)
@@ -184,7 +186,8 @@ static void disarm(struct timeline *t)
     static const char *const words[] = {"alarm", "disarm"};
     rule_exempted_as(t->journal, RULE_SETTLE, EXEMPTION_DISARMED,
                      exemption_at(EXEMPTION_DISARMED)->reason, 1);
-    command(t, journal_text(t->journal, "settle-%zu", ++t->settle_tries), words, 2, on_disarmed);
+    command(t, text_printf(t->journal->mem, "settle-%zu", ++t->settle_tries), words, 2,
+            on_disarmed);
 }
 
 /* Sends a put; a deletion if the cluster is out of space, because only those pass then. */
@@ -193,19 +196,19 @@ static void put(struct timeline *t)
     struct journal *journal = t->journal;
     bool deletes = lacks_space(journal);
     const char *words[] = {deletes ? "del" : "put", "settle",
-                           journal_text(journal, "%zu", ++t->settle_tries)};
+                           text_printf(journal->mem, "%zu", ++t->settle_tries)};
     journal_add_op(journal, (struct op){.client = "settle",
                                         .kind = words[0],
                                         .arg = deletes ? "del settle"
-                                                       : journal_text(journal, "put settle %zu",
-                                                                      t->settle_tries),
+                                                       : text_printf(journal->mem, "put settle %zu",
+                                                                     t->settle_tries),
                                         .service = SERVICE_WRITES,
                                         .settling = true,
                                         .call_ns = journal_now(journal),
                                         .return_ns = NEVER_NS,
                                         .outcome = LOAD_UNKNOWN,
                                         .result = ""});
-    command(t, journal_text(journal, "settle-%zu", t->settle_tries), words, deletes ? 2 : 3,
+    command(t, text_printf(journal->mem, "settle-%zu", t->settle_tries), words, deletes ? 2 : 3,
             on_put);
 }
 
@@ -223,8 +226,8 @@ const char *settle_peer_url(struct timeline *t, const struct member_view *m)
         return m->peer_urls;
     }
     return m->moved_to != NULL && m->spec->dns_name == NULL
-               ? journal_text(t->journal, "%s://%s:%d", scenario_scheme(t->s, TLS_MEMBERS),
-                              m->moved_to, (int)m->spec->peer_port)
+               ? text_printf(t->journal->mem, "%s://%s:%d", scenario_scheme(t->s, TLS_MEMBERS),
+                             m->moved_to, (int)m->spec->peer_port)
                : m->spec->peer_url;
 }
 
@@ -232,9 +235,10 @@ void settle_update_member(struct timeline *t, const struct member_view *m,
                           void (*ended)(struct task *node, void *data))
 {
     const char *words[] = {"member", "update",
-                           journal_text(t->journal, "%llx", (unsigned long long)m->id),
+                           text_printf(t->journal->mem, "%llx", (unsigned long long)m->id),
                            "--peer-urls", settle_peer_url(t, m)};
-    command(t, journal_text(t->journal, "settle-change-%zu", ++t->change_tries), words, 5, ended);
+    command(t, text_printf(t->journal->mem, "settle-change-%zu", ++t->change_tries), words, 5,
+            ended);
 }
 
 static void call(struct settle *settle, enum settle_stage stage)

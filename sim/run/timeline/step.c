@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "scenario/stated_time.h"
 
@@ -474,7 +475,7 @@ void step_skip(struct timeline *t, size_t index)
     buf_init(&title, t->mem);
     journal_add_row(
         t->journal, ROW_STORY, "step",
-        journal_text(t->journal, "skipped: %s", scenario_step_title(t->s, index, &title)))
+        text_printf(t->journal->mem, "skipped: %s", scenario_step_title(t->s, index, &title)))
         ->event = ROW_SAYS_HARMLESS;
     st->record->phase = STEP_FINISHED;
     st->record->fired_ns = NEVER_NS;
@@ -500,13 +501,13 @@ void step_conclude(struct timeline *t, size_t index)
     }
     if (kind == ACTION_CTL && st->node != NULL) {
         st->record->exit_code = st->node->exit_code;
-        st->record->output = journal_copy(t->journal, task_output(st->node, ENV_STDOUT));
+        st->record->output = text_copy_slice(t->journal->mem, task_output(st->node, ENV_STDOUT));
     } else if (action_names_instances(&step->action)) {
         engine_cancel(t->engine, &st->late);
     } else if (st->record->fired_ns != NEVER_NS &&
                (kind == ACTION_EXIT || (kind == ACTION_START && step->expect.present))) {
         const struct member *m = &t->members[step->action.who.items[0].member];
-        st->record->output = journal_copy(t->journal, task_output(m->node, ENV_STDERR));
+        st->record->output = text_copy_slice(t->journal->mem, task_output(m->node, ENV_STDERR));
         engine_cancel(t->engine, &st->late);
         t->notes[m->index].waiting_exit = SIZE_MAX;
         stop_if_done(t);

@@ -1,6 +1,7 @@
 /* Fills in what earlier steps have returned, such as ${grant.lease}. */
 #include "impl.h"
 
+#include "base/text.h"
 #include "pb/rpc.pb-c.h"
 
 /* Returns the field in an answer, as the command or script of `use` needs it; NULL: it has none. */
@@ -12,7 +13,7 @@ static const char *field_of(struct timeline *t, const struct result_use *use,
     int64_t number = 0;
     if (use->field == RESULT_VALUE) {
         return type == &etcdserverpb__range_response__descriptor && range->n_kvs > 0
-                   ? journal_copy(t->journal, pb_slice(range->kvs[0]->value))
+                   ? text_copy_slice(t->journal->mem, pb_slice(range->kvs[0]->value))
                    : NULL;
     }
     if (use->field == RESULT_LEASE && type == &etcdserverpb__lease_grant_response__descriptor) {
@@ -27,8 +28,8 @@ static const char *field_of(struct timeline *t, const struct result_use *use,
         return NULL;
     }
     return use->packed != NULL          ? scenario_packed_number(t->mem, (uint64_t)number)
-           : use->field == RESULT_LEASE ? journal_text(t->journal, "%llx", (long long)number)
-                                        : journal_text(t->journal, "%lld", (long long)number);
+           : use->field == RESULT_LEASE ? text_printf(t->journal->mem, "%llx", (long long)number)
+                                        : text_printf(t->journal->mem, "%lld", (long long)number);
 }
 
 /* Returns the value from the last answer of the step that has one; NULL: there is none. */
@@ -38,8 +39,8 @@ static const char *value_of(struct timeline *t, const struct result_use *use)
     const char *value = NULL;
     if (use->field == RESULT_OUTPUT) {
         bool done = st->node != NULL && st->node->state == TASK_EXITED && st->node->exit_code == 0;
-        return done ? journal_copy(t->journal,
-                                   last_lines_of(task_output(st->node, ENV_STDOUT), SIZE_MAX))
+        return done ? text_copy_slice(t->journal->mem,
+                                      last_lines_of(task_output(st->node, ENV_STDOUT), SIZE_MAX))
                     : NULL;
     }
     for (size_t i = t->journal->calls.calls.count; i > 0 && value == NULL; i--) {
@@ -63,8 +64,8 @@ bool results_fill(struct timeline *t, size_t index, const char **texts, size_t c
         if (value == NULL) {
             bool ended = t->journal->steps[use->step].phase == STEP_FINISHED;
             t->journal->steps[index].got =
-                journal_text(t->journal, "%s is not known: that step %s", use->text,
-                             ended ? "returned no such value" : "has not finished");
+                text_printf(t->journal->mem, "%s is not known: that step %s", use->text,
+                            ended ? "returned no such value" : "has not finished");
             return false;
         }
         for (size_t k = 0; k < count; k++) {

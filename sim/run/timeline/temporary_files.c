@@ -1,6 +1,7 @@
 #include "timeline/temporary_files.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 
 static bool is_reported(const struct member *m, const char *kind)
@@ -23,9 +24,9 @@ struct temporary_file temporary_file_find(const struct member *m)
         while (stem.len > 1 && strchr(".0123456789", stem.ptr[stem.len - 1]) != NULL) {
             stem.len--;
         }
-        const char *kind = journal_copy(journal, stem);
+        const char *kind = text_copy_slice(journal->mem, stem);
         if (!is_reported(m, kind)) {
-            return (struct temporary_file){journal_copy(journal, name), kind};
+            return (struct temporary_file){text_copy_slice(journal->mem, name), kind};
         }
     }
     return (struct temporary_file){0};

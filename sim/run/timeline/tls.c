@@ -1,6 +1,7 @@
 /* The steps that replace certificates and authorities. Their faults come from cluster/tls_links.c,
  * because a certificate breaks a link only together with the files of the other side. */
 #include "cluster/tls.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* `all` also means the machines of members that are down, or will be added later. */
@@ -41,7 +42,7 @@ void certificates_repair(struct timeline *t)
     for (size_t i = 0; i < t->member_count; i++) {
         if ((set & bit(i)) != 0) {
             journal_add_row(t->journal, ROW_PLAIN, "settle",
-                            journal_text(t->journal, "restarts %s", t->members[i].spec->name))
+                            text_printf(t->journal->mem, "restarts %s", t->members[i].spec->name))
                 ->members = bit(i);
             member_crash(&t->members[i]);
             (void)timeline_start_member(t, &t->members[i], NULL);

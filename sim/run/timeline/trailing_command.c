@@ -72,7 +72,7 @@ static void on_ended(struct app_process *process)
     app_process_note(process, NULL);
     struct row *row = journal_add_row(
         t->journal, ROW_PLAIN, process->view->name,
-        journal_text(t->journal, "exits %s%s", how, early ? ", before the last step" : ""));
+        text_printf(t->journal->mem, "exits %s%s", how, early ? ", before the last step" : ""));
     if (t->s->runbook) { /* its own rules decide what the exit code means */
         process->view->has_succeeded = process->task->exit_code == 0;
         show_output(process, row);
@@ -82,7 +82,7 @@ static void on_ended(struct app_process *process)
     if (process->task->exit_code != 0) {
         publish_output(process);
         app_process_fail(process, RULE_APPLICATION_EXIT,
-                         journal_text(t->journal, "the application exited %s", how), "");
+                         text_printf(t->journal->mem, "the application exited %s", how), "");
     } else {
         process->view->has_succeeded = true;
         rule_held(t->journal, RULE_APPLICATION_EXIT);
@@ -122,7 +122,7 @@ void application_start(struct timeline *t)
         process->view->state = INSTANCE_READY;
         app_process_note(process, NULL);
         journal_add_row(t->journal, ROW_PLAIN, COMMAND_NAME,
-                        journal_text(t->journal, "starts: %s", args[0]));
+                        text_printf(t->journal->mem, "starts: %s", args[0]));
     }
 }
 
@@ -186,8 +186,8 @@ void application_end(struct timeline *t)
     }
     publish_output(t->application);
     duration_format(limit, sizeof(limit), wait_ns != 0 ? wait_ns : APP_WAIT_NS);
-    const char *text = journal_text(
-        journal, "the application still ran %s after the timeline; --wait allows more", limit);
+    const char *text = text_printf(
+        journal->mem, "the application still ran %s after the timeline; --wait allows more", limit);
     rule_broken(journal, RULE_APPLICATION_ENDS,
                 (struct breach){.text = text, .tail = app_process_tail(t->application)});
 }

@@ -3,6 +3,7 @@
  * snapshot reaches the member, so the settle phase lets it listen on both addresses. Repeating the
  * update would not do: its outcome may be unknown, and it may need this member for its quorum. */
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/rule_results.h"
 #include "pb/rpc.pb-c.h"
@@ -26,7 +27,7 @@ static bool names_address(char *const *urls, size_t count, const char *part)
 /* Returns whether the cluster was told that a member has this address. */
 static enum announcement announcement_of(struct journal *journal, const char *address)
 {
-    const char *part = journal_text(journal, "//%s:", address);
+    const char *part = text_printf(journal->mem, "//%s:", address);
     enum announcement found = NOT_REQUESTED;
     ARRAY_EACH (call, journal->calls.calls) {
         Etcdserverpb__MemberUpdateRequest *update =
@@ -49,8 +50,9 @@ void moves_find_unfinished(struct timeline *t)
         if (m->host == NULL || m->spec->dns_name != NULL) {
             continue;
         }
-        const char *address =
-            m->address != NULL ? m->address : journal_text(t->journal, MOVED_PREFIX "%zu", i + 1);
+        const char *address = m->address != NULL
+                                  ? m->address
+                                  : text_printf(t->journal->mem, MOVED_PREFIX "%zu", i + 1);
         enum announcement told = announcement_of(t->journal, address);
         bool was_drawn = m->address != NULL && slice_starts_with(slice_str(address), MOVED_PREFIX);
         if (told == CONFIRMED ? m->address == NULL : told == REQUESTED || was_drawn) {

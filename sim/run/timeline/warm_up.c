@@ -4,6 +4,7 @@
 #include "journal/rule_results.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 
 bool boot_ready(const struct timeline *t)
 {
@@ -67,8 +68,8 @@ static void begin_timeline(struct timeline *t)
 
 static void not_formed(struct timeline *t, const char *why)
 {
-    const char *text = journal_text(
-        t->journal, "the cluster had not formed when the timeline was to begin: %s%s", why,
+    const char *text = text_printf(
+        t->journal->mem, "the cluster had not formed when the timeline was to begin: %s%s", why,
         oracle_elections_are_sure(&t->journal->oracle.timeouts)
             ? ""
             : "\nthe election timeout is short for the RTT between the sites");
@@ -117,12 +118,12 @@ static void on_handed(struct task *node, void *data)
 
 void boot_transfer(struct timeline *t)
 {
-    const char *words[] = {
-        "move-leader",
-        journal_text(t->journal, "%llx", (unsigned long long)t->journal->members[t->s->leader].id)};
+    const char *words[] = {"move-leader",
+                           text_printf(t->journal->mem, "%llx",
+                                       (unsigned long long)t->journal->members[t->s->leader].id)};
     const char *name = ++t->warm_up_transfers == 1
                            ? "move-leader"
-                           : journal_text(t->journal, "move-leader-%zu", t->warm_up_transfers);
+                           : text_printf(t->journal->mem, "move-leader-%zu", t->warm_up_transfers);
     t->warm_up_transferring = true;
     ctl_launch(t, name, UINT64_C(1) << journal_leader(t->journal), words, 2, 0, on_handed, t);
 }

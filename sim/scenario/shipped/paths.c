@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/sort.h"
+#include "base/text.h"
 #include "embedded.h"
 #include "shipped/shipped.h"
 
@@ -56,7 +57,7 @@ bool shipped_path_exists(const char *path)
 
 static void add_name(struct directory_names *list, struct slice name)
 {
-    char *copy = mem_strdup(list->mem, (const char *)name.ptr, name.len);
+    char *copy = text_copy_slice(list->mem, name);
     *ARRAY_PUSH(list->mem, list->names) = copy;
 }
 

@@ -143,15 +143,14 @@ static void add_issue(const struct annotation *note, struct buf *out)
 {
     struct json writer;
     struct json *j = &writer;
-    struct buf id = {.mem = out->mem};
     buf_add_str(out, out->len > 0 ? "," : "");
     json_init(j, out);
     /* GitLab recognises the same issue in a later report by this text, the fingerprint. */
-    buf_printf(&id, "%s %s", note->path, note->fingerprint);
+    char *id = text_printf(out->mem, "%s %s", note->path, note->fingerprint);
     json_object(j);
     add_printable(j, "description", note->text);
     add_printable(j, "check_name", note->title);
-    add_printable(j, "fingerprint", buf_cstr(&id));
+    add_printable(j, "fingerprint", id);
     json_key_cstr(j, "severity", severity(note->verdict));
     json_key_object(j, "location");
     add_printable(j, "path", note->path);
@@ -160,7 +159,7 @@ static void add_issue(const struct annotation *note, struct buf *out)
     json_object_end(j);
     json_object_end(j);
     json_object_end(j);
-    buf_fini(&id);
+    mem_free(out->mem, id);
 }
 
 /* Both ------------------------------------------------------------------------------------------*/

@@ -1,6 +1,7 @@
 /* Shows the comparison with a baseline, as text and as JSON. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* A failure of one or both builds, as a row of their table. */
@@ -59,7 +60,7 @@ static void tell_side(const struct campaign *c, const char *side, struct buf *ou
 {
     const struct target *target = c->options.target;
     buf_printf(out, "%-9s %llu run%s on %s (%s)\n", side, (unsigned long long)c->done,
-               c->done == 1 ? "" : "s", target != NULL ? target->title : "the built-in server",
+               text_plural(c->done), target != NULL ? target->title : "the built-in server",
                target != NULL ? target->name : "sim");
 }
 
@@ -81,8 +82,7 @@ static void tell_rates(const struct campaign *c, const struct trial *trial, stru
     buf_printf(out, "  %s%s", r->recording != NULL ? "the recording of " : "",
                c->parts.items[r->from.part].s->name);
     if (others > 0) {
-        buf_printf(out, ", in turn with %zu other failed run%s,\n ", others,
-                   others == 1 ? "" : "s");
+        buf_printf(out, ", in turn with %zu other failed run%s,\n ", others, text_plural(others));
     }
     if (trial->is_baseline_only && test->baseline_failures == test->rounds) {
         buf_printf(out, " fails with all of %llu fresh seeds on the baseline\n",

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 
 /* A link is a row of `tested` without runs, so that `merge` gets it too: IDENTIFIER as NAME. */
 #define LINK_WORD " as "
@@ -72,8 +73,8 @@ void comparison_fini(struct comparison *c)
 void comparison_count(struct comparison *c, const struct resultdb_count *row)
 {
     if (get(c, TESTED_ROW, row->failure, row->scenario) == 0) {
-        *ARRAY_PUSH(c->mem, c->tested) = (struct resultdb_count){
-            row->scenario, mem_strdup(c->mem, row->failure, strlen(row->failure)), 0};
+        *ARRAY_PUSH(c->mem, c->tested) =
+            (struct resultdb_count){row->scenario, text_copy(c->mem, row->failure), 0};
         add(c, TESTED_ROW, row->failure, row->scenario, c->tested.count);
     }
     c->tested.items[get(c, TESTED_ROW, row->failure, row->scenario) - 1].runs += row->runs;

@@ -133,7 +133,7 @@ static void write_response(const struct exchange *x, struct buf *out)
 {
     buf_clear(out);
     for (size_t i = 0; i < x->messages.count; i++) {
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         call_fields(x->messages.items[i], out);
     }
     buf_add_str(out, out->len > 0 && x->error.len > 0 ? ", " : "");
@@ -346,7 +346,7 @@ void differences_tell(const struct campaign *c, struct buf *out)
         return;
     }
     buf_printf(out, "\nresponses: %zu kind%s of differences in %llu requests\n",
-               all->differences.count, all->differences.count == 1 ? "" : "s",
+               all->differences.count, text_plural(all->differences.count),
                (unsigned long long)all->compared);
     if (all->skipped > 0) {
         buf_printf(out,

@@ -295,7 +295,7 @@ static void tell_failures(const struct campaign *c, struct buf *out)
 static void add_count(size_t count, const char *one, const char *several, struct buf *text)
 {
     if (count > 0) {
-        buf_printf(text, "%s%zu %s", text->len > 0 ? ", " : "", count, count == 1 ? one : several);
+        buf_printf(text, "%s%zu %s", text_comma(text->len), count, count == 1 ? one : several);
     }
 }
 

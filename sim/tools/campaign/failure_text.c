@@ -81,11 +81,11 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
 void tell_flags(const struct failed_run *run, size_t indent, struct buf *out)
 {
     if (run->flags != NULL) {
-        struct buf text = {.mem = out->mem};
-        buf_printf(&text, "seed %llu picked %s", (unsigned long long)run->seed, run->flags);
+        char *text =
+            text_printf(out->mem, "seed %llu picked %s", (unsigned long long)run->seed, run->flags);
         buf_printf(out, "%*s", (int)indent, "");
-        text_wrap(out, buf_cstr(&text), indent + 2, 98 - indent);
-        buf_fini(&text);
+        text_wrap(out, text, indent + 2, 98 - indent);
+        mem_free(out->mem, text);
     }
 }
 
@@ -99,12 +99,11 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
         tell_labelled(indent, "network: ", run->origin.network, out);
     }
     if (run->rerun.of != NULL && run->own_identifier == NULL) {
-        struct buf text = {.mem = out->mem};
-        buf_printf(&text, "this run was a rerun of the open failure %s%s",
-                   run->rerun.of->identifier,
-                   run->rerun.recording != NULL ? ", with its recording" : "");
-        tell_labelled(indent, "retest:  ", buf_cstr(&text), out);
-        buf_fini(&text);
+        char *text = text_printf(out->mem, "this run was a rerun of the open failure %s%s",
+                                 run->rerun.of->identifier,
+                                 run->rerun.recording != NULL ? ", with its recording" : "");
+        tell_labelled(indent, "retest:  ", text, out);
+        mem_free(out->mem, text);
     }
 }
 

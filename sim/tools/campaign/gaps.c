@@ -13,16 +13,11 @@
 #define NO_RESULT "all of its runs are undecided or unfinished; without `known`, they say why"
 #define NO_TIME   "the time was over before its first run; allow more time, or use more shards"
 
-static char *copy(struct campaign *c, const char *text)
-{
-    return mem_strdup(c->mem, text, strlen(text));
-}
-
 static void add(struct campaign *c, const char *name, const char *path, uint64_t line,
                 const char *reason, enum verdict verdict)
 {
-    *ARRAY_PUSH(c->mem, c->gaps.list) =
-        (struct gap){copy(c, name), copy(c, path), line, copy(c, reason), verdict};
+    *ARRAY_PUSH(c->mem, c->gaps.list) = (struct gap){
+        text_copy(c->mem, name), text_copy(c->mem, path), line, text_copy(c->mem, reason), verdict};
 }
 
 static void add_shipped(struct campaign *c, const char *path, const char *reason,
@@ -57,10 +52,9 @@ bool gaps_check_file(struct campaign *c, const char *path, const char *reason)
     if (!c->options.checks_gaps || c->options.test == NULL || shipped_contains(path)) {
         return false;
     }
-    struct buf text = {.mem = c->mem};
-    buf_printf(&text, "%s; correct that, or move it out of this directory", reason);
-    add(c, path, path, 1, buf_cstr(&text), VERDICT_UNDECIDED);
-    buf_fini(&text);
+    char *text = text_printf(c->mem, "%s; correct that, or move it out of this directory", reason);
+    add(c, path, path, 1, text, VERDICT_UNDECIDED);
+    mem_free(c->mem, text);
     return true;
 }
 
@@ -78,7 +72,7 @@ void gaps_check_path(struct campaign *c, const char *path)
     }
     ARRAY_EACH (part, c->parts) {
         if (is_within(part->s->path, path)) {
-            *ARRAY_PUSH(c->mem, c->gaps.shipped) = copy(c, path);
+            *ARRAY_PUSH(c->mem, c->gaps.shipped) = text_copy(c->mem, path);
             return;
         }
     }

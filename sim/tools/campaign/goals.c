@@ -34,20 +34,19 @@ static struct goal_sum *goal_named(struct campaign *c, const char *name)
     (void)ARRAY_PUSH(c->mem, c->goals);
     struct goal_sum *goal = &c->goals.items[at];
     memmove(goal + 1, goal, (c->goals.count - 1 - at) * sizeof(*goal));
-    *goal = (struct goal_sum){.name = mem_strdup(c->mem, name, strlen(name))};
+    *goal = (struct goal_sum){.name = text_copy(c->mem, name)};
     return goal;
 }
 
 static void count_timeline(struct campaign *c, const char *subject, bool has_begun,
                            bool is_required)
 {
-    struct buf name = {.mem = c->mem};
-    buf_printf(&name, "%s: " TIMELINE_GOAL, subject);
-    struct goal_sum *goal = goal_named(c, buf_cstr(&name));
+    char *name = text_printf(c->mem, "%s: " TIMELINE_GOAL, subject);
+    struct goal_sum *goal = goal_named(c, name);
     goal->is_evidence = goal->is_timeline = true;
     goal->runs += has_begun;
     goal->chances += is_required ? EVIDENCE_CHANCES : 0;
-    buf_fini(&name);
+    mem_free(c->mem, name);
 }
 
 /* A failure in the warm-up leaves nothing tested, even if --known or the baseline excuses it. Each

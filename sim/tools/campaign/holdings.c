@@ -2,6 +2,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/holdings.h"
 #include "journal/journal.h"
 
@@ -100,7 +101,7 @@ static void add_warning(struct holding_sums *sums, uint64_t seed, const char *te
         }
         struct warning_sum *sum = &sums->warnings.items[at];
         memmove(sum + 1, sum, (sums->warnings.count - 1 - at) * sizeof(*sum));
-        *sum = (struct warning_sum){mem_strdup(sums->mem, text, strlen(text)), 1, seed};
+        *sum = (struct warning_sum){text_copy(sums->mem, text), 1, seed};
     }
 }
 
@@ -112,7 +113,7 @@ static struct holding_sum *sum_named(struct holding_sums *sums, const char *name
         }
     }
     struct holding_sum *sum = PUSH(sums, sums->apps);
-    sum->note.app = mem_strdup(sums->mem, name, strlen(name));
+    sum->note.app = text_copy(sums->mem, name);
     return sum;
 }
 
@@ -127,7 +128,7 @@ static void add_line(struct holding_sum *sum, uint64_t seed, const char *line, s
     } else if (*line == LINE_FIRST_LOSS && (sum->runs_with_loss++ == 0 || seed < sum->seed)) {
         sum->seed = seed;
         sum->note.losses.count = 0;
-        text_list_add(&sum->note.losses, mem_strdup(mem, line + 1, strlen(line + 1)), mem);
+        text_list_add(&sum->note.losses, text_copy(mem, line + 1), mem);
     }
 }
 

@@ -25,7 +25,6 @@ void includes_note(struct campaign *c, const char *directory)
 
 static int add_line(struct campaign *c, const char *file, struct slice line, struct buf *mistakes)
 {
-    struct buf path = {.mem = c->mem};
     struct slice rest = line;
     struct slice name = text_word(&rest);
     bool is_for_stores = slice_eq_str(name, FOR_STORES);
@@ -36,14 +35,15 @@ static int add_line(struct campaign *c, const char *file, struct slice line, str
     bool is_share = rest.len > 0 && rest.ptr[rest.len - 1] == '%';
     int err = ERR_INVALID;
     rest.len -= is_share;
-    buf_printf(&path, "%s/%.*s", shipped_directory(), (int)name.len, (const char *)name.ptr);
+    char *path =
+        text_printf(c->mem, "%s/%.*s", shipped_directory(), (int)name.len, (const char *)name.ptr);
     if ((rest.len > 0 || is_share) &&
         (slice_to_u64(rest, &weight) != 0 || weight == 0 || weight > SCENARIO_WEIGHT_MAX)) {
         buf_printf(mistakes,
                    "%s: \"%.*s\": the weight must be a number from 1 to %d, or a share of the time "
                    "such as 50%%\n",
                    file, (int)line.len, (const char *)line.ptr, SCENARIO_WEIGHT_MAX);
-    } else if (!shipped_path_exists(buf_cstr(&path))) {
+    } else if (!shipped_path_exists(path)) {
         buf_printf(mistakes,
                    "%s: \"%.*s\" is not shipped; write a path such as nightly.yaml or races\n",
                    file, (int)name.len, (const char *)name.ptr);
@@ -51,11 +51,10 @@ static int add_line(struct campaign *c, const char *file, struct slice line, str
         err = 0;
     } else {
         c->first_per_cent += is_share ? weight : 0;
-        err = files_include(c, buf_cstr(&path),
-                            (struct inclusion){is_share ? 1 : weight, is_share, is_reproducer},
-                            mistakes);
+        err = files_include(
+            c, path, (struct inclusion){is_share ? 1 : weight, is_share, is_reproducer}, mistakes);
     }
-    buf_fini(&path);
+    mem_free(c->mem, path);
     return err;
 }
 

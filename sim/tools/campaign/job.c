@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/mem_words.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "figures/all_serve.h"
 #include "holdings.h"
 #include "journal/journal.h"
@@ -253,7 +254,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
 static char *take_text(struct mem *mem, struct reader *r)
 {
     struct slice text = read_bytes(r, read_u32(r));
-    return mem_strdup(mem, (const char *)text.ptr, text.len);
+    return text_copy_slice(mem, text);
 }
 
 static void take_figures(struct mem *mem, struct reader *r, struct figures *figures)
@@ -460,8 +461,7 @@ void job_differs(struct mem *mem, struct run_result *out, const struct run_resul
                (unsigned long long)again->sum.trace_hash, (unsigned long long)again->sum.events);
     mem_free(mem, out->fingerprint);
     mem_free(mem, out->reason);
-    out->fingerprint =
-        mem_strdup(mem, rule_at(RULE_SAME_TWICE)->id, strlen(rule_at(RULE_SAME_TWICE)->id));
+    out->fingerprint = text_copy(mem, rule_at(RULE_SAME_TWICE)->id);
     out->reason = mem_strdup(mem, buf_cstr(&text), text.len);
     out->sum.layout = (struct reason_layout){0};
     if (out->origins.count > 0) {

@@ -4,6 +4,7 @@
 #include "campaign/junit.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* Describes the failure that matters most. Its text names the others. */
@@ -126,12 +127,11 @@ static void add_not_run(const struct campaign *c, struct junit_suite *s,
 
 static void add_gap(struct junit_suite *s, const struct gap *gap)
 {
-    struct buf name = {.mem = s->cases.mem};
-    buf_printf(&name, "%s (not tested)", gap->name);
+    char *name = text_printf(s->cases.mem, "%s (not tested)", gap->name);
     buf_add_str(&s->message, gap->reason);
     junit_add_element(s, "failure", verdict_name(gap->verdict));
-    junit_add_case(s, slice_str("campaign"), buf_cstr(&name), 0);
-    buf_fini(&name);
+    junit_add_case(s, slice_str("campaign"), name, 0);
+    mem_free(s->cases.mem, name);
 }
 
 static void add_probes(const struct campaign *c, struct junit_suite *s)

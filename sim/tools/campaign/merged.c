@@ -83,7 +83,7 @@ static void take_trial(void *ctx, const struct resultdb_trial *row, bool is_earl
     }
     if (m->failures.count == 0 ||
         strcmp(m->failures.items[m->failures.count - 1].name, row->failure) != 0) {
-        ARRAY_PUSH(mem, m->failures)->name = mem_strdup(mem, row->failure, strlen(row->failure));
+        ARRAY_PUSH(mem, m->failures)->name = text_copy(mem, row->failure);
     }
     struct merged_failure *f = &m->failures.items[m->failures.count - 1];
     f->is_regression |= strcmp(row->status, test_result_name(TEST_REGRESSION)) == 0;

@@ -1,6 +1,7 @@
 /* Scenarios that a campaign leaves out, because its platform cannot run them or a binary is not
  * given. That is normal for the shipped ones, which cover all platforms. A user's own scenario was
  * written to be run, so it gets a warning, or is a gap. */
+#include "base/text.h"
 #include "impl.h"
 #include "shipped/shipped.h"
 
@@ -8,8 +9,8 @@ void not_run_add(struct campaign *c, const struct scenario *s, struct position a
                  const char *reasons)
 {
     struct not_run *entry = ARRAY_PUSH(c->mem, c->not_run);
-    entry->name = mem_strdup(c->mem, s->name, strlen(s->name));
-    entry->path = mem_strdup(c->mem, s->path, strlen(s->path));
+    entry->name = text_copy(c->mem, s->name);
+    entry->path = text_copy(c->mem, s->path);
     entry->reason = mem_strdup(c->mem, reasons, strcspn(reasons, "\n"));
     entry->line = at.line > 0 ? (uint64_t)at.line : 1;
     entry->is_gap = gaps_check_scenario(c, s, entry->reason, entry->line);

@@ -4,13 +4,9 @@
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "etcd_bugs/table.h"
 #include "trial.h"
-
-static char *copy(const struct campaign *c, const char *text)
-{
-    return mem_strdup(c->mem, text, strlen(text));
-}
 
 static uint64_t baseline_of(const struct campaign *c)
 {
@@ -124,7 +120,7 @@ static struct kept_failure *read_kept(const struct campaign *c,
 {
     struct kept_failure *kept = mem_zalloc(c->mem, 1, sizeof(*kept));
     struct kind *k = &kept->kind;
-    *kept = (struct kept_failure){.id = copy(c, row->id),
+    *kept = (struct kept_failure){.id = text_copy(c->mem, row->id),
                                   .version = row->version,
                                   .relapses = row->relapses,
                                   .is_regression = strcmp(row->status, "regression") == 0,
@@ -132,12 +128,12 @@ static struct kept_failure *read_kept(const struct campaign *c,
                                   .from = {part, row->seed, false}};
     k->rule = find_rule(row->rule);
     k->verdict = k->rule->verdict;
-    k->fingerprint = copy(c, row->fingerprint);
-    k->identifier = copy(c, row->identifier);
+    k->fingerprint = text_copy(c->mem, row->fingerprint);
+    k->identifier = text_copy(c->mem, row->identifier);
     /* The reason of a step or an expectation quotes the file. */
     const bool is_outdated = kind_is_at_step(k) && is_edited(row, &c->parts.items[part]);
-    k->reason =
-        copy(c, is_outdated ? "it has not failed since the scenario was edited" : row->reason);
+    k->reason = text_copy(c->mem, is_outdated ? "it has not failed since the scenario was edited"
+                                              : row->reason);
     k->layout = parse_layout(slice_str(is_outdated ? "" : row->layout));
     k->match = match_of(row);
     k->known = is_accepted(c, row, part, row->fingerprint, row->identifier);
@@ -171,8 +167,8 @@ static void read_reproducer(const struct campaign *c, struct trial *trial,
     }
     const bool is_replaced = row->recording.len > 0 && r.recording == NULL;
     const bool has_names = *row->fingerprint != '\0' && (!is_replaced || has_own_cause(row));
-    r.fingerprint = copy(c, has_names ? row->fingerprint : failure->fingerprint);
-    r.identifier = copy(c, has_names ? row->identifier : failure->identifier);
+    r.fingerprint = text_copy(c->mem, has_names ? row->fingerprint : failure->fingerprint);
+    r.identifier = text_copy(c->mem, has_names ? row->identifier : failure->identifier);
     if (!is_replaced) {
         r.cut_ns = row->cut_ns > 0 ? row->cut_ns : INT64_MAX;
         r.counts.earlier = (struct rate){MIN(row->failed, row->seeds), row->seeds};

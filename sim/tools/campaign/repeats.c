@@ -2,6 +2,7 @@
  * fresh seeds later. */
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "resultdb/failures.h"
 #include "storing.h"
 
@@ -53,8 +54,8 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed, const char 
             plan_open_failure(c, run);
         }
         if (map_get(&c->planned, key_of(run)) == &c->repeats) {
-            *ARRAY_PUSH(c->mem, c->failed_seeds) = (struct failed_seed){
-                run, mem_strdup(c->mem, identifier, strlen(identifier)), false};
+            *ARRAY_PUSH(c->mem, c->failed_seeds) =
+                (struct failed_seed){run, text_copy(c->mem, identifier), false};
         }
     }
 }
@@ -117,7 +118,7 @@ void repeats_tell(const struct campaign *c, struct buf *out)
     }
     if (c->open_failures > 0) {
         buf_printf(out, "first repeated %zu run%s that had failed in %s: %zu failed again\n",
-                   c->open_failures, c->open_failures == 1 ? "" : "s", c->options.db, failed);
+                   c->open_failures, text_plural(c->open_failures), c->options.db, failed);
     }
     if (c->reruns.count > 0) {
         buf_add_str(out, "the runs include ");

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/journal.h"
 #include "outfile/outfile.h"
 #include "output/output.h"
@@ -139,7 +140,7 @@ static void take_recording(struct trial_runner *runner, struct trial_job *job,
     if (r->recording != NULL) {
         r->cut_ns = cut_ns;
         mem_free(c->mem, r->identifier);
-        r->identifier = mem_strdup(c->mem, (const char *)identifier.ptr, identifier.len);
+        r->identifier = text_copy_slice(c->mem, identifier);
     }
 }
 
@@ -155,13 +156,12 @@ static struct reproducer *push_reproducer(struct campaign *c, struct trial *tria
                                           const struct kind *k, size_t part, uint64_t seed)
 {
     struct reproducer *r = ARRAY_PUSH(c->mem, trial->reproducers);
-    *r = (struct reproducer){
-        .from = {part, seed, false},
-        .kind = k,
-        .failing_seed = seed,
-        .cut_ns = INT64_MAX,
-        .fingerprint = mem_strdup(c->mem, k->fingerprint, strlen(k->fingerprint)),
-        .identifier = mem_strdup(c->mem, k->identifier, strlen(k->identifier))};
+    *r = (struct reproducer){.from = {part, seed, false},
+                             .kind = k,
+                             .failing_seed = seed,
+                             .cut_ns = INT64_MAX,
+                             .fingerprint = text_copy(c->mem, k->fingerprint),
+                             .identifier = text_copy(c->mem, k->identifier)};
     return r;
 }
 

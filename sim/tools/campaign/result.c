@@ -1,5 +1,6 @@
 #include "base/each.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "campaign/baseline.h"
 #include "impl.h"
 
@@ -81,7 +82,7 @@ static void add_kind(struct campaign *c, const struct kind *k)
         return; /* known_tell counts these */
     }
     struct finding *f = finding_of(c, k);
-    buf_printf(&f->identifiers, "%s%s", f->identifiers.len > 0 ? ", " : "", k->identifier);
+    buf_printf(&f->identifiers, "%s%s", text_comma(f->identifiers.len), k->identifier);
     if (k->runs.count > 0 && run_is_shorter(kind_example(k), f->shortest)) {
         f->kind = k;
         f->shortest = kind_example(k);

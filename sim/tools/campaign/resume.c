@@ -7,6 +7,7 @@
  * Quorate reads it. A record that does not fit is ignored, so its run is done again. */
 #include "base/hash.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "base/varint.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
@@ -176,7 +177,7 @@ void resume_tell(const struct campaign *c, struct buf *out)
 {
     if (c->resumed > 0) {
         buf_printf(out, "resumed after %llu run%s that %s had\n", (unsigned long long)c->resumed,
-                   c->resumed == 1 ? "" : "s", c->options.db);
+                   text_plural(c->resumed), c->options.db);
     } else if (c->options.resumes) {
         buf_printf(out,
                    "started from the beginning: %s has no interrupted campaign with these binaries "

@@ -3,6 +3,7 @@
 #include "shard_findings.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define INDENT        5
@@ -14,20 +15,19 @@ static struct resultdb_finding row_of(const struct campaign *c, const struct fin
                                       struct mem *mem)
 {
     const struct kind *k = f->kind;
-    struct buf failure = {.mem = mem};
-    struct buf title = {.mem = mem};
     struct buf details = {.mem = mem};
-    buf_printf(&failure, "%s%s", k->match.bug != NULL ? k->match.bug->name : k->exact_name,
-               k->known ? " (--known)" : "");
-    buf_printf(&title, "%s  %s", verdict_name(k->verdict), k->identifier);
+    const char *failure =
+        text_printf(mem, "%s%s", k->match.bug != NULL ? k->match.bug->name : k->exact_name,
+                    k->known ? " (--known)" : "");
+    const char *title = text_printf(mem, "%s  %s", verdict_name(k->verdict), k->identifier);
     digest_tell_description(f, &details);
     digest_tell_next_steps(c, f, &details);
     return (struct resultdb_finding){.shard = c->options.shard,
-                                     .failure = buf_cstr(&failure),
+                                     .failure = failure,
                                      .trial = k->trial != NULL ? k->trial->name : "",
                                      .compared_as = k->compared_as,
                                      .label = digest_label(k->standing),
-                                     .title = buf_cstr(&title),
+                                     .title = title,
                                      .sim_ns = f->runs.count > 0 ? f->shortest->sim_ns : INT64_MAX,
                                      .details = buf_cstr(&details)};
 }
@@ -97,11 +97,6 @@ struct merging {
     ARRAY(struct merged_finding) all;
 };
 
-static const char *copy(const struct merging *m, const char *text)
-{
-    return mem_strdup(m->mem, text, strlen(text));
-}
-
 static void take_finding(void *ctx, const struct resultdb_finding *row)
 {
     struct merging *m = ctx;
@@ -110,18 +105,18 @@ static void take_finding(void *ctx, const struct resultdb_finding *row)
         return;
     }
     if (m->all.count == 0 || strcmp(m->all.items[m->all.count - 1].failure, row->failure) != 0) {
-        ARRAY_PUSH(m->mem, m->all)->failure = copy(m, row->failure);
+        ARRAY_PUSH(m->mem, m->all)->failure = text_copy(m->mem, row->failure);
     }
     struct merged_finding *f = &m->all.items[m->all.count - 1];
     if (f->details == NULL || row->sim_ns < f->sim_ns) {
-        f->label = copy(m, label);
-        f->title = copy(m, row->title);
-        f->details = copy(m, row->details);
+        f->label = text_copy(m->mem, label);
+        f->title = text_copy(m->mem, row->title);
+        f->details = text_copy(m->mem, row->details);
         f->sim_ns = row->sim_ns;
     }
     if (f->scenarios.count == 0 ||
         strcmp(f->scenarios.items[f->scenarios.count - 1].name, row->scenario) != 0) {
-        ARRAY_PUSH(m->mem, f->scenarios)->name = copy(m, row->scenario);
+        ARRAY_PUSH(m->mem, f->scenarios)->name = text_copy(m->mem, row->scenario);
     }
     f->scenarios.items[f->scenarios.count - 1].runs += row->runs;
     f->runs += row->runs;
@@ -134,7 +129,7 @@ static void tell_finding(const struct merged_finding *f, struct mem *mem, struct
     campaign_plural(f->runs, "run", out);
     buf_add_str(out, ")\n");
     for (size_t i = 0; i < f->scenarios.count && i < SCENARIOS_MAX; i++) {
-        buf_printf(&scenarios, "%s%s (", i > 0 ? ", " : "", f->scenarios.items[i].name);
+        buf_printf(&scenarios, "%s%s (", text_comma(i), f->scenarios.items[i].name);
         campaign_plural(f->scenarios.items[i].runs, "run", &scenarios);
         buf_add_u8(&scenarios, ')');
     }

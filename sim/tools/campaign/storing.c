@@ -2,6 +2,7 @@
 
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "resultdb/attempts.h"
 #include "resultdb/failures.h"
 #include "resultdb/rules.h"
@@ -159,7 +160,7 @@ static void note_stored(struct campaign *c, uint64_t number, struct slice id)
             struct failed_run *run = &k->runs.items[j];
             if (run->number == number) {
                 mem_free(c->mem, run->stored_id);
-                run->stored_id = mem_strdup(c->mem, (const char *)id.ptr, id.len);
+                run->stored_id = text_copy_slice(c->mem, id);
             }
         }
     }

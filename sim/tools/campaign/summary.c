@@ -68,7 +68,7 @@ static void add_large(struct buf *out, uint64_t n)
 void campaign_plural(uint64_t n, const char *what, struct buf *out)
 {
     campaign_number(n, out);
-    buf_printf(out, " %s%s", what, n == 1 ? "" : "s");
+    buf_printf(out, " %s%s", what, text_plural(n));
 }
 
 /* The table of scenarios and verdicts -----------------------------------------------------------*/
@@ -215,7 +215,7 @@ static void tell_settles(const struct campaign *c, struct buf *out)
     buf_add_str(out, "  settle     ");
     for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
         if (i == 0 || c->settles[order[i]] > 0) {
-            buf_add_str(out, i > 0 ? ", " : "");
+            buf_add_str(out, text_comma(i));
             campaign_number(c->settles[order[i]], out);
             buf_printf(out, " %s", words[order[i]]);
         }

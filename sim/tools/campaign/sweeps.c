@@ -1,6 +1,7 @@
 /* Counts how often the binary under test passes the failpoint of each sweep, and marks the cases
  * beyond that. The seed of the count is fixed, so all shards and nights have the same cases. */
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/journal.h"
 #include "runner/moments.h"
@@ -83,10 +84,9 @@ void sweeps_count(struct campaign *c, size_t first, size_t end)
         if (count == NULL) {
             const struct slice name = name_of(s);
             count = ARRAY_PUSH(c->mem, c->sweeps);
-            *count =
-                (struct sweep_count){.name = mem_strdup(c->mem, (const char *)name.ptr, name.len),
-                                     .setup = s->sweep.setup,
-                                     .armed_ns = INT64_MAX};
+            *count = (struct sweep_count){.name = text_copy_slice(c->mem, name),
+                                          .setup = s->sweep.setup,
+                                          .armed_ns = INT64_MAX};
         }
         if (s->sweep.point > count->listed) {
             count->listed = s->sweep.point;

@@ -1,4 +1,5 @@
 #include "base/macros.h"
+#include "base/text.h"
 #include "holdings.h"
 #include "impl.h"
 
@@ -61,10 +62,10 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     }
     struct kind *k = mem_zalloc(c->mem, 1, sizeof(*k));
     *ARRAY_PUSH(c->mem, c->kinds) = k;
-    k->fingerprint = mem_strdup(c->mem, o->fingerprint, strlen(o->fingerprint));
+    k->fingerprint = text_copy(c->mem, o->fingerprint);
     k->identifier = mem_strdup(c->mem, buf_cstr(&identifier), identifier.len);
     buf_fini(&identifier);
-    k->reason = mem_strdup(c->mem, o->reason, strlen(o->reason));
+    k->reason = text_copy(c->mem, o->reason);
     k->former = o->cause.former;
     k->layout = o->layout;
     k->rule = o->rule;
@@ -93,10 +94,8 @@ static struct origin_texts copy_origin(struct mem *mem, const struct run_result 
         return (struct origin_texts){0};
     }
     const struct origin_texts *origin = &o->origins.items[index];
-    return (struct origin_texts){mem_strdup(mem, origin->when, strlen(origin->when)),
-                                 mem_strdup(mem, origin->culprit, strlen(origin->culprit)),
-                                 mem_strdup(mem, origin->network, strlen(origin->network)),
-                                 mem_strdup(mem, origin->json, strlen(origin->json))};
+    return (struct origin_texts){text_copy(mem, origin->when), text_copy(mem, origin->culprit),
+                                 text_copy(mem, origin->network), text_copy(mem, origin->json)};
 }
 
 /* Index 0 is the worst failure of the run, and sum.further follows. */
@@ -116,13 +115,13 @@ static struct failed_run *add_run(struct campaign *c, struct kind *k, uint64_t n
     run->number = number;
     run->part = part;
     run->layout = failure->layout;
-    run->reason = first ? mem_strdup(c->mem, failure->reason, strlen(failure->reason)) : NULL;
+    run->reason = first ? text_copy(c->mem, failure->reason) : NULL;
     if (first) {
         run->match = mem_alloc(c->mem, sizeof(*run->match));
         *run->match = failure->match;
     }
     if (o->drawn_flags != NULL && *o->drawn_flags != '\0') {
-        run->flags = mem_strdup(c->mem, o->drawn_flags, strlen(o->drawn_flags));
+        run->flags = text_copy(c->mem, o->drawn_flags);
     }
     run->seed = number_seed(c, number);
     run->sim_ns = o->sum.sim_ns;
@@ -137,13 +136,13 @@ static struct failed_run *add_run(struct campaign *c, struct kind *k, uint64_t n
         k->match = failure->match;
         k->layout = failure->layout;
         mem_free(c->mem, k->reason);
-        k->reason = mem_strdup(c->mem, failure->reason, strlen(failure->reason));
+        k->reason = text_copy(c->mem, failure->reason);
     }
     if (first || run == &k->runs.items[k->shortest]) {
         run->origin = copy_origin(c->mem, o, index);
     }
     if (result_is_stored(o)) {
-        run->stored_id = mem_strdup(c->mem, o->stored_id, strlen(o->stored_id));
+        run->stored_id = text_copy(c->mem, o->stored_id);
     }
     return run;
 }

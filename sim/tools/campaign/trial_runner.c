@@ -1,6 +1,7 @@
 /* Runs the jobs of trials in worker processes, and finds the failure of a trial in their runs. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/journal.h"
 #include "rules/table.h"
 #include "runner/moments.h"
@@ -179,8 +180,7 @@ static void take_end(struct trial_runner *runner, struct trial_job *job,
         rest.answer = read_bytes(&answer, answer.len);
         job->result = mem_alloc(c->mem, sizeof(*job->result));
         job_take(c, reproducer_scenario(c, job_reproducer(job)), &rest, job->result);
-        job->open_as =
-            job->end == END_WITH ? mem_strdup(c->mem, (const char *)name.ptr, name.len) : NULL;
+        job->open_as = job->end == END_WITH ? text_copy_slice(c->mem, name) : NULL;
     }
 }
 

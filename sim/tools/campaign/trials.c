@@ -10,6 +10,7 @@
  * workers. Failures of one run share the runs of its recording. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "trial.h"
 
 #define BATCH_MIN 4 /* rounds; a batch also has a quarter of the rounds before it */
@@ -64,7 +65,7 @@ bool trial_matches(const struct campaign *c, const struct trial *trial, const st
 struct trial *trial_add(struct campaign *c, const char *name, struct kind *k)
 {
     struct trial *trial = mem_zalloc(c->mem, 1, sizeof(*trial));
-    trial->name = mem_strdup(c->mem, name, strlen(name));
+    trial->name = text_copy(c->mem, name);
     trial->kind = k;
     trial->is_accepted = k->known;
     trial->is_explained = is_explained(k);

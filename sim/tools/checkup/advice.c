@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "plan/plan.h"
 #include "state_impl.h"
 
@@ -158,8 +159,8 @@ static const char *known_or_variable(const struct advice *a, const struct profil
     }
     ASSERT(m->name != NULL);
     const char *scheme = strstr(m->name, "://");
-    return checkup_words(mem, "\"${%s_%s:?}\"", variable_name(mem, what),
-                         variable_name(mem, scheme != NULL ? scheme + strlen("://") : m->name));
+    return text_printf(mem, "\"${%s_%s:?}\"", variable_name(mem, what),
+                       variable_name(mem, scheme != NULL ? scheme + strlen("://") : m->name));
 }
 
 const char *advice_name(const struct advice *a, const struct profile_member *m)
@@ -174,7 +175,7 @@ uint32_t advice_bit(const struct advice *a, const struct profile_member *m)
 
 const char *advice_tag(const struct advice *a)
 {
-    return checkup_words(a->profile->mem, "%06x", (unsigned)(a->profile->input_hash & 0xffffff));
+    return text_printf(a->profile->mem, "%06x", (unsigned)(a->profile->input_hash & 0xffffff));
 }
 
 const char *advice_snapshot_tool(const struct advice *a)
@@ -224,10 +225,9 @@ const char *advice_setting(const struct advice *a, const struct profile_member *
         }
     }
     switch (source) {
-    case SETTING_VARIABLE:
-        return checkup_words(mem, "`ETCD_%s=%s`", variable_name(mem, name), value);
-    case SETTING_KEY: return checkup_words(mem, "`%s: %s`", name, value);
-    default: return checkup_words(mem, "`--%s=%s`", name, value);
+    case SETTING_VARIABLE: return text_printf(mem, "`ETCD_%s=%s`", variable_name(mem, name), value);
+    case SETTING_KEY: return text_printf(mem, "`%s: %s`", name, value);
+    default: return text_printf(mem, "`--%s=%s`", name, value);
     }
 }
 
@@ -268,10 +268,10 @@ void advise_stop(struct advice *a, const struct profile_member *m, const char *u
         stop_static_pod(a, m, unless);
         return;
     }
-    const char *guard = unless != NULL ? checkup_words(mem, "[ -e %s ] || ", unless) : "";
+    const char *guard = unless != NULL ? text_printf(mem, "[ -e %s ] || ", unless) : "";
     bool has_command = launcher == LAUNCHER_SYSTEMD;
     advise(a, "On %s, stop etcd and wait until its process is gone.%s", m->name,
-           unless != NULL && !has_command ? checkup_words(mem, " Skip this if %s exists.", unless)
+           unless != NULL && !has_command ? text_printf(mem, " Skip this if %s exists.", unless)
                                           : "");
     if (has_command) {
         advise_command(a, "%ssystemctl stop %s", guard, unit_of(a, m));
@@ -335,11 +335,11 @@ void advise_stop_and_start(struct advice *a, const struct profile_member *m)
         a, m,
         !advice_keeps_copy(a, m)
             ? "The commands check that it still has its data."
-            : checkup_words(a->profile->mem,
-                            "The commands check that it still has its data, and save all that it "
-                            "holds in %s, "
-                            "because the logs do not show that the other members have kept theirs.",
-                            advice_saved_copy(a, m)));
+            : text_printf(a->profile->mem,
+                          "The commands check that it still has its data, and save all that it "
+                          "holds in %s, "
+                          "because the logs do not show that the other members have kept theirs.",
+                          advice_saved_copy(a, m)));
     advise_intact_data(a, m);
     advise_checked_start_end(a, m);
 }

@@ -3,6 +3,7 @@
 #include "state_impl.h"
 
 #include "base/sort.h"
+#include "base/text.h"
 #include "rules/bug.h"
 
 #define WORKAROUND_PREFIX "avoid-"
@@ -50,8 +51,8 @@ void checkup_count_bug(struct checkup *c, enum trial trial, const struct campaig
     struct checkup_bug *b = bug_of(c, trial, run->s);
     struct play *play = &b->plays[trial];
     play->title = trial == TRIAL_UPGRADE
-                      ? checkup_words(c->mem, "Upgrade to %s.", sum->target->version)
-                  : trial == TRIAL_WORKAROUND ? checkup_words(c->mem, "%s", run->s->about)
+                      ? text_printf(c->mem, "Upgrade to %s.", sum->target->version)
+                  : trial == TRIAL_WORKAROUND ? text_printf(c->mem, "%s", run->s->about)
                                               : b->bug->what;
     play_count_run(c, play, run);
     b->shown[trial] |= sum->match.bug == b->bug;
@@ -72,10 +73,10 @@ const char *trial_result(struct mem *mem, const struct checkup_bug *b, enum tria
         return "not simulated";
     }
     if (play->bug == NULL && play->failure != NULL) {
-        return checkup_words(mem, "%s (%s)", verdict_name(play->verdict), play->failure);
+        return text_printf(mem, "%s (%s)", verdict_name(play->verdict), play->failure);
     }
     return b->shown[trial]        ? "shows"
-           : play->bug != NULL    ? checkup_words(mem, "meets %s", play->bug->name)
+           : play->bug != NULL    ? text_printf(mem, "meets %s", play->bug->name)
            : trial == TRIAL_EVENT ? "not seen"
                                   : "avoids it";
 }
@@ -144,12 +145,12 @@ static void sum_remedies(const struct checkup *c, struct play *remedy)
     remedy->title = "workarounds";
     remedy->runs = avoided[TRIAL_WORKAROUND] + avoided[TRIAL_UPGRADE];
     remedy->finding =
-        checkup_words(c->mem, "%zu of %zu avoid their bug in its scenario, %s",
-                      avoided[TRIAL_WORKAROUND], played[TRIAL_WORKAROUND],
-                      c->target->program_count == 0
-                          ? "--program new=PATH simulates an upgrade"
-                          : checkup_words(c->mem, "%s avoids %zu", c->target->programs[0].version,
-                                          avoided[TRIAL_UPGRADE]));
+        text_printf(c->mem, "%zu of %zu avoid their bug in its scenario, %s",
+                    avoided[TRIAL_WORKAROUND], played[TRIAL_WORKAROUND],
+                    c->target->program_count == 0
+                        ? "--program new=PATH simulates an upgrade"
+                        : text_printf(c->mem, "%s avoids %zu", c->target->programs[0].version,
+                                      avoided[TRIAL_UPGRADE]));
 }
 
 void bugs_answer(struct checkup *c, struct answer *a)
@@ -173,9 +174,9 @@ void bugs_answer(struct checkup *c, struct answer *a)
         if (status_of(c, b, false) == ANSWER_ACT) {
             const char *own_fix = bug_fix(b->bug, c->profile->version);
             fix = fix == NULL || version_is_before(fix, own_fix) ? own_fix : fix;
-            buf_printf(&urgent, "%s%s", urgent.len > 0 ? ", " : "", b->bug->name);
+            buf_printf(&urgent, "%s%s", text_comma(urgent.len), b->bug->name);
         } else if (b->is_likely && b->excluded == NULL && !has_patch(c, b->bug)) {
-            buf_printf(&unfixed, "%s%s", unfixed.len > 0 ? ", " : "", b->bug->name);
+            buf_printf(&unfixed, "%s%s", text_comma(unfixed.len), b->bug->name);
         }
         if (status > a->status) {
             a->status = status;
@@ -184,8 +185,8 @@ void bugs_answer(struct checkup *c, struct answer *a)
             a->event.failure = play->failure;
             a->event.bug = play->bug;
             trouble = status == ANSWER_FAILED || status == ANSWER_UNKNOWN
-                          ? checkup_words(c->mem, "%s: %s. ", b->bug->name,
-                                          trial_result(c->mem, b, (enum trial)(play - b->plays)))
+                          ? text_printf(c->mem, "%s: %s. ", b->bug->name,
+                                        trial_result(c->mem, b, (enum trial)(play - b->plays)))
                           : "";
         }
     }
@@ -201,7 +202,7 @@ void bugs_answer(struct checkup *c, struct answer *a)
         buf_printf(&text, "Your ordinary use can trigger %s: upgrade to %s or later",
                    buf_cstr(&urgent), fix);
         advise_upgrade(&a->runbook,
-                       checkup_words(c->mem, "the latest patch release, at least %s,", fix));
+                       text_printf(c->mem, "the latest patch release, at least %s,", fix));
         advice_finish(&a->runbook);
     } else {
         buf_add_str(&text, "None of those is likely with the use that the files show");

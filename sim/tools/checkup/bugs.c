@@ -2,11 +2,12 @@
  * only excluded by what the files show, so one that needs no feature is always listed. */
 #include "impl.h"
 
+#include "base/text.h"
 #include "etcd_bugs/table.h"
 
 static bool is_off(const struct profile *p, const char *flag, const char *otherwise)
 {
-    const char *names[] = {checkup_words(p->mem, "experimental-%s", flag), flag};
+    const char *names[] = {text_printf(p->mem, "experimental-%s", flag), flag};
     const char *value = otherwise;
     for (size_t i = 0; i < COUNT(names); i++) {
         const char *in_file = settings_value(p->settings, names[i]);

@@ -1,4 +1,5 @@
 /* Why a member is unavailable, and the fix that belongs to that cause. */
+#include "base/text.h"
 #include "base/url.h"
 #include "state_impl.h"
 
@@ -10,8 +11,8 @@ static const char *rejection_of(const struct profile *p, const struct profile_me
         const struct member_log *log = &p->members[i].log;
         ARRAY_EACH (dial, log->dials) {
             if (dial->peer_id == m->id && dial->sign == sign && sign != SIGN_NONE) {
-                return checkup_words(p->mem, "%s:%zu says \"%s\"", log->path, dial->line,
-                                     dial->message);
+                return text_printf(p->mem, "%s:%zu says \"%s\"", log->path, dial->line,
+                                   dial->message);
             }
         }
     }
@@ -129,7 +130,7 @@ bool cause_is_peer_url(const struct profile_member *m)
 const char *cause_of(const struct profile *p, const struct profile_member *m)
 {
     if (cause_sign(p, m) == SIGN_NONE && m->old_address != NULL) {
-        return checkup_words(p->mem, "its peers still dial its old address %s", m->old_address);
+        return text_printf(p->mem, "its peers still dial its old address %s", m->old_address);
     }
     if (cause_sign(p, m) == SIGN_NONE && cause_is_peer_url(m)) {
         return "the member list has another peer URL than its settings";
@@ -156,9 +157,9 @@ const char *cause_title(const struct profile *p, const struct profile_member *m)
         state = "was added, but has never joined";
     }
     if (cause_of(p, m) == NULL) {
-        return checkup_words(p->mem, "%s %s", m->name, state);
+        return text_printf(p->mem, "%s %s", m->name, state);
     }
-    return checkup_words(p->mem, "%s %s: %s", m->name, state, cause_of(p, m));
+    return text_printf(p->mem, "%s %s: %s", m->name, state, cause_of(p, m));
 }
 
 static void quote_last_words(struct state_finding *f, const struct profile_member *m,
@@ -263,7 +264,7 @@ void cause_advise_certificates(struct advice *a, const struct profile_member *m)
     advise(a, "On %s, look at the dates, issuer, addresses and uses of its certificates.%s",
            m->name,
            m->peer_urls != NULL
-               ? checkup_words(a->profile->mem, " Its peers expect the host of %s.", m->peer_urls)
+               ? text_printf(a->profile->mem, " Its peers expect the host of %s.", m->peer_urls)
                : "");
     for (size_t i = 0; i < count; i++) {
         if (files[i] != NULL) {

@@ -1,4 +1,5 @@
 /* Findings about the CORRUPT alarm, the versions of the members, and the backup. */
+#include "base/text.h"
 #include "state_impl.h"
 
 static void advise_clearing_corrupt_alarm(struct advice *a, const struct profile_member *via)
@@ -45,7 +46,7 @@ static void check_versions(struct cluster_state *s)
         const struct profile_member *m = &p->members[i];
         if (m->version != NULL) {
             newest = version_is_before(newest, m->version) ? m->version : newest;
-            buf_printf(&list, "%s%s runs %.20s", list.len > 0 ? ", " : "", m->name, m->version);
+            buf_printf(&list, "%s%s runs %.20s", text_comma(list.len), m->name, m->version);
         }
     }
     if (newest != p->version) {
@@ -57,7 +58,7 @@ static void check_versions(struct cluster_state *s)
             "%s. That is meant to last only during an upgrade. Once all have a new minor "
             "version, the old binary no longer starts.",
             buf_cstr(&list));
-        advise_upgrade(&f->advice, checkup_words(s->mem, "etcd %.20s", newest));
+        advise_upgrade(&f->advice, text_printf(s->mem, "etcd %.20s", newest));
     }
     const char *bugs = profile_data_loss_bugs(p);
     if (version_is_before(p->version, "3.4.0")) {

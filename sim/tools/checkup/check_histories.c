@@ -1,5 +1,6 @@
 /* The finding about members whose data has different histories, or that have lost their data. etcd
  * cannot merge histories, so the operator chooses one, unless only one has had a write. */
+#include "base/text.h"
 #include "state_impl.h"
 
 #define EACH_MEMBER(m, p, set)                                                              \
@@ -42,11 +43,11 @@ static const char *loss_title(const struct profile *p, const struct sides *sides
                       : 0;
     }
     others = sides->count > 1 ? others : 0;
-    return checkup_words(p->mem, "%s started again %s%s", profile_names(p, sides->emptied),
-                         are_empty ? "without data" : "with older data or none",
-                         others != 0 ? checkup_words(p->mem, ", and %s may have the only copy",
-                                                     profile_names(p, others))
-                                     : "");
+    return text_printf(p->mem, "%s started again %s%s", profile_names(p, sides->emptied),
+                       are_empty ? "without data" : "with older data or none",
+                       others != 0 ? text_printf(p->mem, ", and %s may have the only copy",
+                                                 profile_names(p, others))
+                                   : "");
 }
 
 /* True if the files show a loss of data only for a minority, and no difference now. */
@@ -207,8 +208,7 @@ static void advise_earlier_directories(struct advice *a)
             origin_is_back_in_directory(m)) {
             return;
         }
-        buf_printf(&list, "%s%s on %s", list.len > 0 ? ", " : "", m->origin.earlier_data_dir,
-                   m->name);
+        buf_printf(&list, "%s%s on %s", text_comma(list.len), m->origin.earlier_data_dir, m->name);
     }
     advise(
         a,

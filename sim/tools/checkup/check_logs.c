@@ -1,5 +1,6 @@
 /* Findings about what the merged logs state. The past is a note; errors and how a log ends are a
  * reason to act, unless a status or metrics show that they are over. */
+#include "base/text.h"
 #include "state_impl.h"
 
 #define TITLE_COLUMNS 150
@@ -22,7 +23,7 @@ const char *history_outages(const struct profile *p)
     if (longest == NULL) {
         return NULL;
     }
-    buf_printf(&out, "the logs show %zu time%s without a leader", count, count == 1 ? "" : "s");
+    buf_printf(&out, "the logs show %zu time%s without a leader", count, text_plural(count));
     if (longest->to_ns - longest->from_ns >= p->history.election_ns) {
         buf_add_str(&out, count == 1 ? ", of at least " : ", the longest at least ");
         log_duration_write(longest->to_ns - longest->from_ns, &out);

@@ -1,4 +1,5 @@
 /* The finding about a lost quorum. Members return with their data if enough of them can. */
+#include "base/text.h"
 #include "state_impl.h"
 
 static bool has_no_leader(const struct profile *p)
@@ -110,7 +111,7 @@ static void report_no_quorum(struct cluster_state *s)
     bool too_few = 2 * (size_t)__builtin_popcount(gone) >= p->count;
     uint32_t broken = too_few ? gone | explained : profile_unavailable(p);
     if (cause == NULL) {
-        cause = too_few ? checkup_words(s->mem, "%s cannot be reached", profile_names(p, gone))
+        cause = too_few ? text_printf(s->mem, "%s cannot be reached", profile_names(p, gone))
                         : "the running voters do not elect one";
     }
     struct state_finding *f =

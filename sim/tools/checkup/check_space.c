@@ -1,5 +1,6 @@
 /* Findings about the quota and the disks. A full database has several causes, each with its own
  * cure. */
+#include "base/text.h"
 #include "state_impl.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -99,7 +100,7 @@ static void advise_quota(struct advice *a, uint64_t bytes)
 {
     advise_rollout(a, "set %s. Each needs that much memory, and twice as much disk.",
                    advice_setting(a, NULL, "quota-backend-bytes",
-                                  checkup_words(a->profile->mem, "%lld", (long long)bytes)));
+                                  text_printf(a->profile->mem, "%lld", (long long)bytes)));
 }
 
 /* Returns 0 if the quota is already near the largest that etcd recommends. */

@@ -3,12 +3,13 @@
  * mount point. */
 #include <ctype.h>
 
+#include "base/text.h"
 #include "state_impl.h"
 
 const char *advice_old_data(const struct advice *a, const struct profile_member *m)
 {
-    return checkup_words(a->profile->mem, "%s/member.old-%s", advice_directory(a, m, "data-dir"),
-                         advice_tag(a));
+    return text_printf(a->profile->mem, "%s/member.old-%s", advice_directory(a, m, "data-dir"),
+                       advice_tag(a));
 }
 
 static bool member_has_wal_dir(const struct profile_member *m)
@@ -59,8 +60,8 @@ const char *advice_saved_copy(const struct advice *a, const struct profile_membe
          *c != '\0' && name.len < 60; c++) {
         buf_add_u8(&name, isalnum((uint8_t)*c) || *c == '.' ? (uint8_t)*c : '-');
     }
-    return checkup_words(a->profile->mem, "\"${SAVE_DIR:-$HOME}/etcd-%s-%s\"", buf_cstr(&name),
-                         advice_tag(a));
+    return text_printf(a->profile->mem, "\"${SAVE_DIR:-$HOME}/etcd-%s-%s\"", buf_cstr(&name),
+                       advice_tag(a));
 }
 
 void advise_copy(struct advice *a, const struct profile_member *m, const char *suffix)

@@ -1,5 +1,6 @@
 /* What a simulation cannot show: the effect of a large database, and that of an outage on Patroni.
  */
+#include "base/text.h"
 #include "impl.h"
 
 /* Restarts are simulated without data, which is close enough up to this size. */
@@ -33,10 +34,10 @@ void answer_estimate(const struct checkup *c, struct answer *a, enum size_effect
     a->lacks_estimate = measured_ns == 0;
     if (a->lacks_estimate) {
         a->estimate =
-            checkup_words(c->mem, "your %s are too large to simulate; even at 500MB/s, %s %s", size,
-                          effects[effect], checkup_time(c->mem, floor_ns));
+            text_printf(c->mem, "your %s are too large to simulate; even at 500MB/s, %s %s", size,
+                        effects[effect], checkup_time(c->mem, floor_ns));
     } else {
-        a->estimate = checkup_words(
+        a->estimate = text_printf(
             c->mem, "estimate for your %s: %s %s or more (your %s took %s on average)", size,
             effects[effect], checkup_time(c->mem, MAX(measured_ns, floor_ns)),
             by_snapshot ? "snapshots" : "defragmentations", checkup_time(c->mem, measured_ns));

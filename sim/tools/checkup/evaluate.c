@@ -1,6 +1,7 @@
 /* Counts the runs of each scenario, and checks the answers. */
 #include "state_impl.h"
 
+#include "base/text.h"
 #include "rules/bug.h"
 #include "scenario/printed_command.h"
 
@@ -139,7 +140,7 @@ void play_count_run(struct checkup *c, struct play *play, const struct campaign_
     play->outcome = *run->outcome;
     play->verdict = verdict;
     play->bug = failure.match.bug;
-    play->failure = failure.rule != NULL ? checkup_words(c->mem, "%s", failure.fingerprint) : NULL;
+    play->failure = failure.rule != NULL ? text_printf(c->mem, "%s", failure.fingerprint) : NULL;
 }
 
 void checkup_count(struct checkup *c, const struct campaign_run *run)

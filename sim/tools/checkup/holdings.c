@@ -1,6 +1,7 @@
 /* Commands that look at what a member holds when its step runs. The files of a checkup may be old
  * or incomplete, so a step that starts, replaces or empties a member stops if it finds something
  * else than the advice has assumed. */
+#include "base/text.h"
 #include "state_impl.h"
 
 #define DATABASE "\"$d/member/snap/db\""
@@ -19,7 +20,7 @@ static void require(struct advice *a, const char *test, const char *otherwise)
 
 void advise_guard(struct advice *a, const char *test, const char *otherwise)
 {
-    require(a, test, checkup_words(a->profile->mem, "Stop: %s", otherwise));
+    require(a, test, text_printf(a->profile->mem, "Stop: %s", otherwise));
     a->may_stop = true;
 }
 
@@ -48,8 +49,8 @@ static void ask_revision(struct advice *a, const struct profile_member *via)
                    advice_endpoint(a, via));
     if (via->revision > 1 && (a->effects.started & advice_bit(a, via)) == 0) {
         advise_guard(a,
-                     checkup_words(a->profile->mem, "[ \"$now\" -ge %llu ]",
-                                   (unsigned long long)via->revision),
+                     text_printf(a->profile->mem, "[ \"$now\" -ge %llu ]",
+                                 (unsigned long long)via->revision),
                      "the cluster has gone back to revision $now.");
     }
 }
@@ -103,8 +104,7 @@ void advise_intact_data(struct advice *a, const struct profile_member *m)
     advise_command(a, "echo \"revision $held\"");
     if (m->disk.revision > 1) {
         advise_guard(
-            a,
-            checkup_words(p->mem, "[ \"$held\" -ge %llu ]", (unsigned long long)m->disk.revision),
+            a, text_printf(p->mem, "[ \"$held\" -ge %llu ]", (unsigned long long)m->disk.revision),
             "it has less than before.");
     } else if (!has_cluster && highest_revision(p, UINT32_MAX) > 1) {
         advise_guard(a, "[ \"$held\" -gt 1 ]", "it holds no key.");

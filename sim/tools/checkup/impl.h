@@ -24,8 +24,6 @@ static inline int64_t within(int64_t value, int64_t low, int64_t high)
 }
 
 /* phrases.c */
-const char *checkup_words(struct mem *mem, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
 const char *checkup_time(struct mem *mem, int64_t ns);
 const char *checkup_size(struct mem *mem, uint64_t bytes);
 const char *checkup_cluster(const struct checkup *c);

@@ -1,5 +1,6 @@
 /* Steps for a member that was added, but has never joined. A cluster of one loses its quorum that
  * way, and the new member founds a second cluster if it starts with settings of its own. */
+#include "base/text.h"
 #include "state_impl.h"
 
 /* etcd compares only the URLs with its member list, so its ID will do as the name of a peer. */
@@ -13,7 +14,7 @@ static const char *initial_cluster_for(const struct profile *p, const struct pro
             return NULL;
         }
         if (m->lacks_name) {
-            name = m == joiner ? "NAME" : checkup_words(p->mem, "%llx", (unsigned long long)m->id);
+            name = m == joiner ? "NAME" : text_printf(p->mem, "%llx", (unsigned long long)m->id);
         }
         for (struct slice urls = slice_str(m->peer_urls); urls.len > 0;) {
             buf_printf(&list, "%s%s=", list.len > 0 ? "," : "", name);
@@ -73,7 +74,7 @@ void advise_first_join(struct advice *a, const struct profile_member *m)
     advise_revision_function(a);
     advise_held_revision(a, m);
     if (most > 0) {
-        advise_guard(a, checkup_words(a->profile->mem, "[ \"$held\" -le %llu ]", most),
+        advise_guard(a, text_printf(a->profile->mem, "[ \"$held\" -le %llu ]", most),
                      "it holds revision $held, which the cluster may lack.");
     }
     advise_moving_aside(a, m, true);

@@ -1,6 +1,7 @@
 /* What the merged logs state, for the terminal, the page, JSON and the chart. */
 #include "base/json.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "base/xml.h"
 #include "report/member_chart.h"
 #include "state_impl.h"
@@ -383,9 +384,9 @@ bool checkup_chart(const struct checkup *c, size_t number, struct buf *script)
         return false;
     }
     limit_spans(h, &chart);
-    chart.title = checkup_words(c->mem, "%s from %.19s",
-                                number == 0 ? "The logs" : "The longest time without a leader,",
-                                time_words(c->mem, chart.from_ns));
+    chart.title = text_printf(c->mem, "%s from %.19s",
+                              number == 0 ? "The logs" : "The longest time without a leader,",
+                              time_words(c->mem, chart.from_ns));
     const size_t *order = name_order(h);
     for (size_t i = 0; i < h->member_count; i++) {
         add_lane(h, &h->members[order[i]], &chart);

@@ -1,5 +1,6 @@
 /* Reads the causes in a member's log, and what `df` and `snapshot status` say about its data. */
 #define _GNU_SOURCE
+#include "base/text.h"
 #include "impl.h"
 
 #define RECENT_LINES 200 /* they count if a log has no times */
@@ -22,7 +23,7 @@ static void scan_progress(struct mem *mem, struct slice line, struct member_log 
     struct slice version =
         log_value(line, LOG_LABELS("etcd Version: ", "\"etcd-version"), LOG_DIGITS ".");
     if (slice_starts_with(version, "3.")) {
-        log->version = mem_strdup(mem, (const char *)version.ptr, version.len);
+        log->version = text_copy_slice(mem, version);
     }
     if (has(line, "restarting ") &&
         slice_to_u64(log_value(line, LOG_LABELS("commit-index", "at commit index"), LOG_DIGITS),
@@ -53,7 +54,7 @@ static void scan_dial(struct mem *mem, const struct tail_line *logged, struct me
         log_value(line, LOG_LABELS("dial tcp: lookup ", "dial tcp "), HOST_CHARACTERS);
     address.len -= address.len > 0 && address.ptr[address.len - 1] == ':';
     if (address.len > 0) {
-        dial.address = mem_strdup(mem, (const char *)address.ptr, address.len);
+        dial.address = text_copy_slice(mem, address);
     } else if (has(line, "x509: ") && log_symptom_of(line) != NULL) {
         dial.sign = log_symptom_of(line)->sign;
         dial.message = log_symptom_of(line)->words;
@@ -135,8 +136,8 @@ static void scan_errors(const struct profile *p, struct member_log *log)
         const char **evidence = is_of_tls && has(buf_slice(&e->text), "remote error")
                                     ? &log->rejection[sign]
                                     : &log->evidence[sign];
-        *evidence = checkup_words(p->mem, "%s:%llu says \"%s\"", log->path,
-                                  (unsigned long long)e->seen.line, words + strspn(words, ": "));
+        *evidence = text_printf(p->mem, "%s:%llu says \"%s\"", log->path,
+                                (unsigned long long)e->seen.line, words + strspn(words, ": "));
         if (is_fatal && e->seen.line > fatal_line) {
             fatal_line = e->seen.line;
             log->fatal = sign;

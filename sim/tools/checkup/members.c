@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 #include "plan/plan.h"
 
@@ -111,7 +112,7 @@ const char *profile_own_url(const struct profile *p, const struct profile_member
     for (struct slice rest = slice_str(m->client_urls != NULL ? m->client_urls : "");
          rest.len > 0;) {
         struct slice part = slice_cut(&rest, ',');
-        const char *url = mem_strdup(p->mem, (const char *)part.ptr, part.len);
+        const char *url = text_copy_slice(p->mem, part);
         if (leads_to(p, m, url)) {
             return url;
         }
@@ -255,7 +256,7 @@ int profile_take_members(struct profile *p, const char *path, struct slice text,
         m->lacks_name = m->never_joined;
         m->has_started = !m->never_joined;
         has_voter |= votes;
-        buf_printf(&words, "%s%s%s", i > 0 ? ", " : "", m->name, votes ? "" : " (learner)");
+        buf_printf(&words, "%s%s%s", text_comma(i), m->name, votes ? "" : " (learner)");
     }
     if (!has_voter) {
         buf_printf(why, "%s: the list has no voter", path);

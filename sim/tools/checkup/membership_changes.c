@@ -1,5 +1,6 @@
 /* Procedures that change the membership, after etcd's guide to runtime reconfiguration. Each step
  * reads the member list first, and does nothing if its change is already there. */
+#include "base/text.h"
 #include "etcd/versions.h"
 #include "state_impl.h"
 
@@ -23,7 +24,7 @@ static void read_list(struct advice *a, const struct profile_member *via, const 
 /* Returns the member's ID as a word for a shell. */
 static const char *id_of(const struct advice *a, const struct profile_member *m)
 {
-    return m->id != 0 ? checkup_words(a->profile->mem, "%llx", (unsigned long long)m->id)
+    return m->id != 0 ? text_printf(a->profile->mem, "%llx", (unsigned long long)m->id)
                       : "\"${MEMBER_ID:?}\"";
 }
 

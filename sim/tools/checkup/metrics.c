@@ -1,6 +1,7 @@
 /* Reads the saved /metrics of one member, in the text format of Prometheus. */
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "impl.h"
 
 #define ROUND_TRIP "etcd_network_peer_round_trip_time_seconds"
@@ -99,10 +100,10 @@ static double value_for(const struct reading *r, const char *name, struct slice 
 /* Versions differ in whether a name has the part "debugging_". */
 static double value_of(const struct reading *r, const char *name)
 {
-    double value = value_for(r, checkup_words(r->p->mem, "etcd_%s", name), slice_str(""));
+    double value = value_for(r, text_printf(r->p->mem, "etcd_%s", name), slice_str(""));
     return value >= 0
                ? value
-               : value_for(r, checkup_words(r->p->mem, "etcd_debugging_%s", name), slice_str(""));
+               : value_for(r, text_printf(r->p->mem, "etcd_debugging_%s", name), slice_str(""));
 }
 
 static int64_t nanoseconds(double seconds)
@@ -117,9 +118,9 @@ static uint64_t whole(double value)
 
 static struct durations histogram_of(const struct reading *r, const char *name, struct slice peer)
 {
-    const char *bucket = checkup_words(r->p->mem, "%s_bucket", name);
-    double count = value_for(r, checkup_words(r->p->mem, "%s_count", name), peer);
-    double sum = value_for(r, checkup_words(r->p->mem, "%s_sum", name), peer);
+    const char *bucket = text_printf(r->p->mem, "%s_bucket", name);
+    double count = value_for(r, text_printf(r->p->mem, "%s_count", name), peer);
+    double sum = value_for(r, text_printf(r->p->mem, "%s_sum", name), peer);
     struct durations h = {0};
     if (count < 1 || sum < 0) {
         return h;
@@ -181,8 +182,7 @@ static uint64_t own_id(const struct reading *r)
         id = id_of(find(r, "etcd_network_active_peers", NULL), "Local");
     }
     for (size_t i = 0; i < r->p->total && id == 0 && can_infer; i++) {
-        const char *peer =
-            checkup_words(r->p->mem, "%llx", (unsigned long long)r->p->members[i].id);
+        const char *peer = text_printf(r->p->mem, "%llx", (unsigned long long)r->p->members[i].id);
         id = value_for(r, ROUND_TRIP "_count", slice_str(peer)) < 0 ? r->p->members[i].id : 0;
     }
     return id;
@@ -195,7 +195,7 @@ static struct profile_member *find_owner(struct reading *r, const char *path, ui
     struct profile_member *m = profile_member_by_id(p, id);
     if (id == 0 && (p->total > 0 || find(r, ROUND_TRIP "_count", NULL) == NULL)) {
         m = profile_add_member(p, MEMBERSHIP_UNIDENTIFIED);
-        m->name = checkup_words(p->mem, "the member of %s", path);
+        m->name = text_printf(p->mem, "the member of %s", path);
     } else if (m == NULL && !p->listed) {
         m = profile_add_member(p, MEMBERSHIP_VOTER);
     }
@@ -381,7 +381,7 @@ int profile_take_metrics(struct profile *p, struct profile_member *m, const char
     member_note_id(r.m, id);
     struct slice version = label(find(&r, "etcd_server_version", NULL), "server_version");
     if (version.len > 0) {
-        r.m->version = mem_strdup(p->mem, (const char *)version.ptr, version.len);
+        r.m->version = text_copy_slice(p->mem, version);
         buf_printf(&r.taken, "; etcd %.20s", r.m->version);
     }
     take_peers(&r);

@@ -1,6 +1,7 @@
 /* Finds the members that have moved. etcd keeps peer URLs in its data and ignores the flags after
  * its first start, so its peers go on dialling the old address. Without a quorum there is no member
  * list, and only their logs show that. */
+#include "base/text.h"
 #include "base/url.h"
 #include "impl.h"
 
@@ -21,7 +22,7 @@ static bool misses(struct mem *mem, const char *address, const char *urls)
     bool has_port = strchr(address, ':') != NULL;
     struct url dialled;
     if (urls == NULL ||
-        url_parse(slice_str(checkup_words(mem, "http://%s%s", address, has_port ? "" : ":1")),
+        url_parse(slice_str(text_printf(mem, "http://%s%s", address, has_port ? "" : ":1")),
                   &dialled) != 0) {
         return false;
     }
@@ -69,7 +70,7 @@ void profile_find_old_addresses(struct profile *p)
                                misses(p->mem, dial->address, m->peer_urls) && p->has_leader;
             if (m != NULL && !is_outdated && has_left(p->mem, m, dial->address)) {
                 m->old_address = dial->address;
-                m->old_address_evidence = checkup_words(p->mem, "%s:%zu", log->path, dial->line);
+                m->old_address_evidence = text_printf(p->mem, "%s:%zu", log->path, dial->line);
             }
         }
     }

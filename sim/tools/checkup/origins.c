@@ -1,4 +1,5 @@
 /* Where the data of each member comes from, as its logs show. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Times of two members that are closer than this do not show what came first. */
@@ -336,7 +337,7 @@ static void write_leader(const struct profile *p, const struct profile_member *m
 {
     bool is_logged = !profile_member_responds(m) && m->origin.life != NULL;
     uint64_t id = is_logged ? m->origin.life->leader_id : m->status.leader_id;
-    const char *name = checkup_words(p->mem, "%llx", (unsigned long long)id);
+    const char *name = text_printf(p->mem, "%llx", (unsigned long long)id);
     for (size_t i = 0; i < p->total; i++) {
         name = p->members[i].id == id ? p->members[i].name : name;
     }
@@ -380,13 +381,13 @@ bool origin_is_back_in_directory(const struct profile_member *m)
 const char *origin_directory_sentence(const struct profile *p, const struct profile_member *m)
 {
     if (origin_is_back_in_directory(m)) {
-        return checkup_words(p->mem,
-                             "The data-dir of %s has changed from %s to %s, and back. The writes "
-                             "in between went to the second.",
-                             m->name, m->log.source->data_dir, m->origin.earlier_data_dir);
+        return text_printf(p->mem,
+                           "The data-dir of %s has changed from %s to %s, and back. The writes "
+                           "in between went to the second.",
+                           m->name, m->log.source->data_dir, m->origin.earlier_data_dir);
     }
-    return checkup_words(p->mem, "The data-dir of %s has changed from %s to %s.", m->name,
-                         m->origin.earlier_data_dir, m->log.source->data_dir);
+    return text_printf(p->mem, "The data-dir of %s has changed from %s to %s.", m->name,
+                       m->origin.earlier_data_dir, m->log.source->data_dir);
 }
 
 const char *origin_sentence(const struct profile *p, const struct profile_member *m)

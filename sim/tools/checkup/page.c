@@ -1,6 +1,7 @@
 /* The checkup as one page: the present state, the what-ifs, the known bugs, and its inputs. */
 #include "state_impl.h"
 
+#include "base/text.h"
 #include "base/xml.h"
 #include "report/page.h"
 #include "rules/bug.h"
@@ -393,8 +394,8 @@ void checkup_page(const struct checkup *c, int64_t now_ns, const struct buf *dra
     const struct profile *p = c->profile;
     char date[40];
     time_format(date, sizeof(date), now_ns);
-    const char *title = checkup_words(c->mem, "Checkup of the %s, %.10s %.5s UTC", cluster_name(p),
-                                      date, date + strlen("2026-01-01T"));
+    const char *title = text_printf(c->mem, "Checkup of the %s, %.10s %.5s UTC", cluster_name(p),
+                                    date, date + strlen("2026-01-01T"));
     page_begin(out, title);
     say(out, "<p class=\"quiet\">", title);
     buf_add_str(out, "</p>\n");

@@ -1,19 +1,10 @@
 /* The sentences that the terminal, the page and JSON share. */
+#include "base/text.h"
 #include "rules/bug.h"
 #include "state_impl.h"
 
 /* A shorter gap between acknowledged writes is latency, and not called an outage. */
 #define NOTICEABLE_NS (100 * MS_NS)
-
-const char *checkup_words(struct mem *mem, const char *format, ...)
-{
-    struct buf text = {.mem = mem};
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    return buf_cstr(&text);
-}
 
 const char *checkup_time(struct mem *mem, int64_t ns)
 {
@@ -29,7 +20,7 @@ const char *checkup_size(struct mem *mem, uint64_t bytes)
         shift += 10;
     }
     unsigned long long tenths = ((bytes >> (shift - 10)) * 10 + 512) >> 10;
-    return checkup_words(mem, "%llu.%llu%ciB", tenths / 10, tenths % 10, " KMG"[shift / 10]);
+    return text_printf(mem, "%llu.%llu%ciB", tenths / 10, tenths % 10, " KMG"[shift / 10]);
 }
 
 const char *membership_name(enum membership role)
@@ -60,7 +51,7 @@ const char *checkup_cluster(const struct checkup *c)
     if (p->version != NULL && strcmp(c->target->version + strlen("etcd "), p->version) != 0) {
         buf_printf(&out, " (you run %.20s)", p->version);
     }
-    buf_printf(&out, ", %zu voter%s, election timeout %s", p->count, p->count == 1 ? "" : "s",
+    buf_printf(&out, ", %zu voter%s, election timeout %s", p->count, text_plural(p->count),
                checkup_time(c->mem, p->election_ms * MS_NS));
     if (p->round_trip_ns > 0) {
         buf_printf(&out, ", RTT %s", checkup_time(c->mem, p->round_trip_ns));
@@ -94,30 +85,30 @@ const char *checkup_next_step(const struct checkup *c)
     const struct answer *a = &c->answers[0];
     enum answer_status status = c->count > 0 ? a->status : ANSWER_OK;
     if (f != NULL) {
-        return checkup_words(c->mem,
-                             "Follow the steps of [%s], then collect the files and check again.",
-                             finding_name(f));
+        return text_printf(c->mem,
+                           "Follow the steps of [%s], then collect the files and check again.",
+                           finding_name(f));
     }
     if (c->interrupted) {
         return "Run the checkup again, to its end.";
     }
     if (status == ANSWER_FAILED) {
-        return checkup_words(c->mem, "Repeat the run of %s to see which rule it violated.",
-                             a->event.name);
+        return text_printf(c->mem, "Repeat the run of %s to see which rule it violated.",
+                           a->event.name);
     }
     if (status == ANSWER_ACT && a->of_bugs) {
         return "Plan an upgrade to the latest patch release; the page has the bugs and the steps.";
     }
     if (status == ANSWER_ACT && remedy_is_offered(a)) {
-        return checkup_words(c->mem, "For %s: %s. The page has the steps.", a->event.name,
-                             a->remedy.title);
+        return text_printf(c->mem, "For %s: %s. The page has the steps.", a->event.name,
+                           a->remedy.title);
     }
     if (status == ANSWER_ACT && a->remedy.runs > 0 && a->remedy.runs < REMEDY_SEEDS) {
-        return checkup_words(c->mem, "Pass at least %d --seeds to see whether a remedy helps.",
-                             REMEDY_SEEDS);
+        return text_printf(c->mem, "Pass at least %d --seeds to see whether a remedy helps.",
+                           REMEDY_SEEDS);
     }
     if (status == ANSWER_ACT) {
-        return checkup_words(
+        return text_printf(
             c->mem,
             "No remedy for %s proved better. If its outcome is tolerable, pass --accept %s.",
             a->event.name, a->event.name);
@@ -136,7 +127,7 @@ static void add_figure(const struct play *play, const char *words, enum figure_k
                        struct buf *out)
 {
     if (play_median(play, kind) != NOT_MEASURED) {
-        buf_printf(out, "%s%s ", out->len > 0 ? ", " : "", words);
+        buf_printf(out, "%s%s ", text_comma(out->len), words);
         figure_write(kind, play_median(play, kind), out);
     }
 }
@@ -213,7 +204,7 @@ const char *answer_sentence(const struct checkup *c, const struct answer *a)
     struct buf out = {.mem = c->mem};
     const char *summary = play_summary(c->mem, a, &a->event);
     if (a->of_bugs || a->skipped != NULL) {
-        return checkup_words(c->mem, "%s.", summary);
+        return text_printf(c->mem, "%s.", summary);
     }
     buf_printf(&out, "If %s: ", a->event.title);
     if (a->estimate == NULL) {

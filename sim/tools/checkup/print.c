@@ -1,5 +1,6 @@
 /* The checkup for a terminal: the present state, the what-ifs, and a summary for the last screen.
  */
+#include "base/text.h"
 #include "state_impl.h"
 
 #define LABEL_COLUMNS  9
@@ -49,7 +50,7 @@ static void add_paragraph(struct buf *out, const char *lead, const char *text)
 
 static void add_labelled(struct buf *out, const char *label, const char *text)
 {
-    add_paragraph(out, checkup_words(out->mem, "%-*s", LABEL_COLUMNS, label), text);
+    add_paragraph(out, text_printf(out->mem, "%-*s", LABEL_COLUMNS, label), text);
 }
 
 static size_t count_lines(struct slice text)
@@ -112,7 +113,7 @@ static bool add_advice(struct buf *out, const struct advice *a, size_t lines_max
             number = 0;
             add_paragraph(out, "   ", step->text);
         } else {
-            add_paragraph(out, checkup_words(out->mem, "%4zu. ", ++number), step->text);
+            add_paragraph(out, text_printf(out->mem, "%4zu. ", ++number), step->text);
         }
         for (struct slice rest = buf_slice(&step->commands); rest.len > 0;) {
             add_command(out, text_line(&rest));
@@ -136,7 +137,7 @@ static void add_steps(struct buf *out, const struct advice *a)
 static void add_title(struct buf *out, const struct state_finding *f)
 {
     add_labelled(out, finding_label(f),
-                 checkup_words(out->mem, "%s [%s]", f->title, finding_name(f)));
+                 text_printf(out->mem, "%s [%s]", f->title, finding_name(f)));
 }
 
 static void add_errors(const struct log_history *h, const char *page, struct buf *out)
@@ -161,7 +162,7 @@ void cluster_state_tell(const struct cluster_state *s, const char *page, struct 
     }
     for (struct slice rest = slice_str(findings_overview(s)); rest.len > 0;) {
         struct slice line = text_line(&rest);
-        add_paragraph(out, "", mem_strdup(s->mem, (const char *)line.ptr, line.len));
+        add_paragraph(out, "", text_copy_slice(s->mem, line));
     }
     add_errors(&s->profile->history, page, out);
     for (size_t i = 0; i < s->findings.count; i++) {
@@ -182,22 +183,22 @@ void cluster_state_tell(const struct cluster_state *s, const char *page, struct 
 static void add_answer(const struct checkup *c, const struct answer *a, struct buf *out)
 {
     add_paragraph(out,
-                  checkup_words(c->mem, "%-*s%-*s", LABEL_COLUMNS, answer_status_name(a->status),
-                                NAME_COLUMNS, a->event.name),
+                  text_printf(c->mem, "%-*s%-*s", LABEL_COLUMNS, answer_status_name(a->status),
+                              NAME_COLUMNS, a->event.name),
                   answer_sentence(c, a));
     if (remedy_is_offered(a)) {
         add_paragraph(
             out, "           remedy        ",
-            checkup_words(c->mem, "%s: %s", a->remedy.title, play_summary(c->mem, a, &a->remedy)));
+            text_printf(c->mem, "%s: %s", a->remedy.title, play_summary(c->mem, a, &a->remedy)));
     }
 }
 
 static void add_answers(const struct checkup *c, struct buf *out)
 {
     if (c->skipped != NULL) {
-        add_paragraph(out, "", checkup_words(c->mem, "No what-if was simulated: %s.", c->skipped));
+        add_paragraph(out, "", text_printf(c->mem, "No what-if was simulated: %s.", c->skipped));
     } else {
-        add_paragraph(out, "", checkup_words(c->mem, "checkup on %s", checkup_cluster(c)));
+        add_paragraph(out, "", text_printf(c->mem, "checkup on %s", checkup_cluster(c)));
     }
     for (size_t i = 0; i < c->count; i++) {
         if (c->skipped == NULL || c->answers[i].of_bugs) {
@@ -239,7 +240,7 @@ static void add_summary(const struct checkup *c, struct buf *out)
     }
     if (others >= SUMMARY_FINDINGS) {
         add_labelled(out, "also",
-                     checkup_words(c->mem, "%zu more, above", others + 1 - SUMMARY_FINDINGS));
+                     text_printf(c->mem, "%zu more, above", others + 1 - SUMMARY_FINDINGS));
     }
     add_questions(c, ANSWER_FAILED, "failed: ", out);
     add_questions(c, ANSWER_ACT, "a reason to act: ", out);

@@ -1,5 +1,6 @@
 /* Procedures of maintenance. They follow etcd's guide to it, and Kubernetes' guide to operating
  * etcd. */
+#include "base/text.h"
 #include "state_impl.h"
 
 bool advice_is_managed(const struct advice *a)
@@ -21,7 +22,7 @@ void advise_backup(struct advice *a, const struct profile_member *from)
 
 void advise_single_backup(struct advice *a, const struct profile_member *from)
 {
-    const char *file = checkup_words(a->profile->mem, "etcd-%s.db", advice_tag(a));
+    const char *file = text_printf(a->profile->mem, "etcd-%s.db", advice_tag(a));
     advise(a, "Save a backup.");
     advise_block(a, "[ ! -e %s ]", file);
     advise_etcdctl(a, from, "--command-timeout=10m snapshot save %s", file);
@@ -149,9 +150,9 @@ void advise_timeouts(struct advice *a, int64_t election_ms)
     struct mem *mem = a->profile->mem;
     advise_rollout(a, "set %s and %s.",
                    advice_setting(a, NULL, "election-timeout",
-                                  checkup_words(mem, "%lld", (long long)election_ms)),
+                                  text_printf(mem, "%lld", (long long)election_ms)),
                    advice_setting(a, NULL, "heartbeat-interval",
-                                  checkup_words(mem, "%lld", (long long)election_ms / 10)));
+                                  text_printf(mem, "%lld", (long long)election_ms / 10)));
 }
 
 void advise_upgrade(struct advice *a, const char *version)

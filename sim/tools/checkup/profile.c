@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "impl.h"
 
 #define SAME_SITE_NS  (5 * MS_NS)
@@ -53,9 +54,9 @@ static void note_flags(struct profile *p, struct profile_note *note)
         }
     }
     if (taken.len > 0 || left.len > 0) {
-        note->text = checkup_words(p->mem, "%s, with%s%s", note->text,
-                                   taken.len > 0 ? buf_cstr(&taken) : " no flag for the runs",
-                                   buf_cstr(&left));
+        note->text = text_printf(p->mem, "%s, with%s%s", note->text,
+                                 taken.len > 0 ? buf_cstr(&taken) : " no flag for the runs",
+                                 buf_cstr(&left));
     }
 }
 
@@ -185,7 +186,7 @@ static int take_sites(struct profile *p, const char *sites, struct buf *why)
             struct slice name = text_trim(slice_cut(&names, '+'));
             size_t i = 0;
             while (i < p->count && !slice_eq_str(name, p->members[i].name) &&
-                   (p->listed || !slice_eq_str(name, checkup_words(p->mem, "n%zu", i + 1)))) {
+                   (p->listed || !slice_eq_str(name, text_printf(p->mem, "n%zu", i + 1)))) {
                 i++;
             }
             good = i < p->count && (placed >> i & 1) == 0;
@@ -272,11 +273,11 @@ static void name_members(struct profile *p)
         if (m->name == NULL && m->client_urls != NULL) {
             m->name = m->client_urls;
         } else if (m->name == NULL && m->id != 0) {
-            m->name = checkup_words(p->mem, "%llx", (unsigned long long)m->id);
+            m->name = text_printf(p->mem, "%llx", (unsigned long long)m->id);
         } else if (m->name == NULL && m->log.path != NULL) {
-            m->name = checkup_words(p->mem, "the member of %s", m->log.path);
+            m->name = text_printf(p->mem, "the member of %s", m->log.path);
         } else if (m->name == NULL) {
-            m->name = m->is_assumed ? checkup_words(p->mem, "n%zu", i + 1) : "the member";
+            m->name = m->is_assumed ? text_printf(p->mem, "n%zu", i + 1) : "the member";
         }
     }
 }
@@ -290,7 +291,7 @@ static void attach_settings(struct profile *p, const struct settings *settings)
     }
     if (m == NULL || m->settings != NULL) {
         m = profile_add_member(p, MEMBERSHIP_UNIDENTIFIED);
-        name = name != NULL ? name : checkup_words(p->mem, "the member of %s", settings->path);
+        name = name != NULL ? name : text_printf(p->mem, "the member of %s", settings->path);
     }
     m->settings = settings;
     m->name = m->name != NULL ? m->name : name;
@@ -355,7 +356,7 @@ void profile_take_target(struct profile *p, const struct target *target, bool is
 {
     const char *simulated = target->version + strlen("etcd ");
     bool fits = p->version == NULL ||
-                slice_starts_with(slice_str(simulated), checkup_words(p->mem, "%s.", p->version));
+                slice_starts_with(slice_str(simulated), text_printf(p->mem, "%s.", p->version));
     p->flags = target->flags;
     for (size_t i = 0; i < p->notes.count; i++) {
         note_flags(p, &p->notes.items[i]);
@@ -386,7 +387,7 @@ void profile_tell(const struct profile *p, bool only_warnings, struct buf *out)
             continue;
         }
         text_wrap(out,
-                  checkup_words(p->mem, "%s: %s", p->notes.items[i].source, p->notes.items[i].text),
+                  text_printf(p->mem, "%s: %s", p->notes.items[i].source, p->notes.items[i].text),
                   4, WIDTH - 4);
     }
 }

@@ -1,4 +1,5 @@
 /* The questions: for each, the event as it would hit the user's cluster, and a remedy. */
+#include "base/text.h"
 #include "etcd_bugs/table.h"
 #include "state_impl.h"
 
@@ -36,7 +37,7 @@ static struct variation with_spare(const struct checkup *c, struct answer *a)
     const struct profile *p = c->profile;
     if (profile_unavailable(p) != 0) {
         a->remedy.title =
-            checkup_words(c->mem, "first bring back %s", profile_names(p, profile_unavailable(p)));
+            text_printf(c->mem, "first bring back %s", profile_names(p, profile_unavailable(p)));
         return (struct variation){.repaired = true};
     }
     a->remedy.title = "run three members";
@@ -66,7 +67,7 @@ static void no_fault(const struct checkup *c, struct answer *a)
     const char *home = play_members(c, 1U << c->profile->home);
     play_begin(
         c, &a->event,
-        checkup_words(c->mem, "nothing changes, and clients use %s", name_of(c, c->profile->home)),
+        text_printf(c->mem, "nothing changes, and clients use %s", name_of(c, c->profile->home)),
         (struct variation){.endpoints = home, .metrics = true});
     play_then(&a->event, "at: 5s");
     a->limit = "Latency is that of links and disks. Computing time decides the throughput, and the "
@@ -84,8 +85,8 @@ static void crash_leader(const struct checkup *c, struct play *play, const char 
         play_then(play, "at: 1s, crash: leader, for: %llds", long_seconds(c));
         /* After a long outage, clients wait about as long before they connect again. */
         play_then(play, "after: %llds", 2 * long_seconds(c));
-        play->finding = checkup_words(
-            c->mem, "there is no quorum until it is back, here after %llds", long_seconds(c));
+        play->finding = text_printf(c->mem, "there is no quorum until it is back, here after %llds",
+                                    long_seconds(c));
     }
     recover(c, play, 3);
 }
@@ -101,15 +102,15 @@ static struct variation tuned(const struct checkup *c)
         return AS_IT_IS;
     }
     return (struct variation){
-        .flags = {{.name = "election-timeout", .value = checkup_words(c->mem, "%lld", ms)},
-                  {.name = "heartbeat-interval", .value = checkup_words(c->mem, "%lld", ms / 10)}}};
+        .flags = {{.name = "election-timeout", .value = text_printf(c->mem, "%lld", ms)},
+                  {.name = "heartbeat-interval", .value = text_printf(c->mem, "%lld", ms / 10)}}};
 }
 
 /* Sets the title and the steps of the remedy `tuned`. */
 static void offer_timeouts(const struct checkup *c, struct answer *a, struct variation v)
 {
-    a->remedy.title = checkup_words(c->mem, "election-timeout %s, heartbeat-interval %s",
-                                    v.flags[0].value, v.flags[1].value);
+    a->remedy.title = text_printf(c->mem, "election-timeout %s, heartbeat-interval %s",
+                                  v.flags[0].value, v.flags[1].value);
     advise(&a->remedy_steps,
            "Try it on a test cluster first: on busy CPUs or disks, a shorter timeout "
            "causes needless elections, and the simulation has no computing time.");
@@ -120,8 +121,8 @@ static void leader_dies(const struct checkup *c, struct answer *a)
 {
     const struct profile *p = c->profile;
     struct variation v = tuned(c);
-    const char *who = p->leader_known ? checkup_words(c->mem, " (%s)", name_of(c, p->leader)) : "";
-    crash_leader(c, &a->event, checkup_words(c->mem, "the leader crashes%s", who), AS_IT_IS);
+    const char *who = p->leader_known ? text_printf(c->mem, " (%s)", name_of(c, p->leader)) : "";
+    crash_leader(c, &a->event, text_printf(c->mem, "the leader crashes%s", who), AS_IT_IS);
     if (!has_spare(c, AS_IT_IS)) {
         v = with_spare(c, a);
     } else if (v.flags[0].name != NULL) {
@@ -165,7 +166,7 @@ static void site_lost(const struct checkup *c, struct answer *a)
     uint32_t lost = largest_site(p);
     uint32_t running = lost & profile_available(p);
     struct variation v = tuned(c);
-    lose(c, &a->event, checkup_words(c->mem, "the site of %s loses power", profile_names(p, lost)),
+    lose(c, &a->event, text_printf(c->mem, "the site of %s loses power", profile_names(p, lost)),
          AS_IT_IS, running);
     a->limit = "These clients keep a silent connection for 16s. The keep-alive of yours decides "
                "how many requests fail.";
@@ -179,7 +180,7 @@ static void site_lost(const struct checkup *c, struct answer *a)
         v = with_spare(c, a);
     } else {
         v = (struct variation){.members = MAX(p->count | 1, 3)};
-        a->remedy.title = checkup_words(c->mem, "%zu members in three sites", v.members);
+        a->remedy.title = text_printf(c->mem, "%zu members in three sites", v.members);
         advise_growth(&a->remedy_steps);
         advise(&a->remedy_steps,
                "Add and remove members one at a time, until no site has half of the voters.");
@@ -198,8 +199,8 @@ static void long_partition(const struct checkup *c, struct answer *a)
     const long long seconds = long_seconds(c);
     const struct variation v = {.endpoints = play_members(c, 1U << member), .only_writers = true};
     play_begin(c, &a->event,
-               checkup_words(c->mem, "%s is cut off from the other members for %llds",
-                             name_of(c, member), seconds),
+               text_printf(c->mem, "%s is cut off from the other members for %llds",
+                           name_of(c, member), seconds),
                v);
     play_then(&a->event, "at: 1s, partition: {isolate: n%zu}, keep: clients, for: %llds",
               member + 1, seconds);
@@ -228,7 +229,7 @@ static void restart_all(const struct checkup *c, struct answer *a, const char *t
             buf_printf(&running, "n%zu, ", i + 1);
         }
     }
-    const char *order = checkup_words(c->mem, "[%sn%zu]", buf_cstr(&running), p->leader + 1);
+    const char *order = text_printf(c->mem, "[%sn%zu]", buf_cstr(&running), p->leader + 1);
     play_begin(c, &a->event, title, AS_IT_IS);
     restart(c, &a->event, profile_unavailable(p) != 0 ? order : "all", program);
     if (!has_spare(c, AS_IT_IS)) {
@@ -248,7 +249,7 @@ static void rolling_restart(const struct checkup *c, struct answer *a)
 static void upgrade(const struct checkup *c, struct answer *a)
 {
     const struct target *to = &c->target->programs[0];
-    restart_all(c, a, checkup_words(c->mem, "each member gets %s, the leader last", to->version),
+    restart_all(c, a, text_printf(c->mem, "each member gets %s, the leader last", to->version),
                 to->label);
 }
 
@@ -265,7 +266,7 @@ static void slow_disk(const struct checkup *c, struct answer *a)
     if (fast == NULL || !disk_is_slow(&p->members[p->leader])) {
         return;
     }
-    play_begin(c, &a->remedy, checkup_words(c->mem, "move the leadership to %s", fast->name), v);
+    play_begin(c, &a->remedy, text_printf(c->mem, "move the leadership to %s", fast->name), v);
     play_then(&a->remedy, "%s", fault);
     play_then(&a->remedy, "at: 3s, transfer: n%zu", (size_t)(fast - p->members) + 1);
     play_then(&a->remedy, "at: 11s");
@@ -335,7 +336,7 @@ static void quota(const struct checkup *c, struct answer *a)
     if (space_is_reclaimable(p)) {
         fill_quota(c, &a->remedy, "compact, defrag, then alarm disarm", true);
     }
-    a->limit = checkup_words(
+    a->limit = text_printf(
         c->mem,
         "This is simulated with old revisions and a quota of 1MiB; yours is %s. The run "
         "only clears the alarm, which then returns.",
@@ -350,8 +351,8 @@ static void defragmentation(const struct checkup *c, struct answer *a)
     defragment_each(c, &a->event);
     play_then(&a->event, "ctl: endpoint status");
     play_then(&a->event, "after: 2s");
-    a->event.finding = checkup_words(c->mem, "%s of data; CPU time is not simulated",
-                                     checkup_size(c->mem, v.bytes));
+    a->event.finding =
+        text_printf(c->mem, "%s of data; CPU time is not simulated", checkup_size(c->mem, v.bytes));
     if (profile_spare(p) == 0 && profile_unavailable(p) != 0) {
         a->concern = "the quorum needs each member that it blocks";
     }
@@ -395,8 +396,8 @@ static void replace_member(const struct checkup *c, struct answer *a)
                "`quorate plan` compares all orders.";
     if (p->count >= 3) {
         replace(c, &a->event,
-                checkup_words(c->mem, "you replace %s after a failure, removing first",
-                              profile_names(p, failed)),
+                text_printf(c->mem, "you replace %s after a failure, removing first",
+                            profile_names(p, failed)),
                 failed);
         advise_replacement(&a->runbook, &p->members[__builtin_ctz(failed)]);
         return;
@@ -422,10 +423,10 @@ static void quorum_lost(const struct checkup *c, struct answer *a)
                                 .bytes = p->played_bytes};
     struct play *play = &a->event;
     if (p->count == 1) {
-        play_begin(c, play, checkup_words(c->mem, "the disk of %s is lost", survivor), v);
+        play_begin(c, play, text_printf(c->mem, "the disk of %s is lost", survivor), v);
         a->consequence = "writes stop until you restore a backup, which lacks all later writes";
     } else {
-        play_begin(c, play, checkup_words(c->mem, "all members but %s are lost for good", survivor),
+        play_begin(c, play, text_printf(c->mem, "all members but %s are lost for good", survivor),
                    v);
         play_then(play, "at: 1s, power-off: %s",
                   play_members(c, profile_available(p) & ~(1U << follower(c))));
@@ -492,8 +493,8 @@ static const char *obstacle(const struct checkup *c)
                                             ? &c->state->findings.items[0]
                                             : findings_of_check(c->state, beyond[i]);
         if (f != NULL) {
-            return checkup_words(c->mem, "it would not represent the cluster until [%s] is fixed",
-                                 finding_name(f));
+            return text_printf(c->mem, "it would not represent the cluster until [%s] is fixed",
+                               finding_name(f));
         }
     }
     if (profile_spare(c->profile) < 0) {
@@ -531,7 +532,7 @@ void checkup_init(struct checkup *c, struct cluster_state *state, struct target 
             continue;
         }
         struct answer *a = add_answer(c, questions[i].name);
-        a->remedy.name = checkup_words(c->mem, "%s-remedy", questions[i].name);
+        a->remedy.name = text_printf(c->mem, "%s-remedy", questions[i].name);
         a->measure = questions[i].measure;
         a->usual = questions[i].usual;
         a->skipped = c->skipped;

@@ -2,6 +2,7 @@
  * histories. Each way out can give up data, and the files do not show enough to choose one. So this
  * advice has no commands: it describes the copies and the choices, and leaves the rest to etcd's
  * guide to disaster recovery. */
+#include "base/text.h"
 #include "rules/bug.h"
 #include "state_impl.h"
 
@@ -68,22 +69,22 @@ static const char *newest_of_one_history(const struct profile *p)
         return "The files show no member with data, so only a backup is left.";
     }
     if (__builtin_popcount(copies) == 1) {
-        return checkup_words(p->mem, "Among the members, only %s may have one.%s",
-                             profile_names(p, copies),
-                             p->count > 1 && stalled_founder(p) == NULL
-                                 ? " It lacks any write that the others acknowledged without it."
-                                 : "");
+        return text_printf(p->mem, "Among the members, only %s may have one.%s",
+                           profile_names(p, copies),
+                           p->count > 1 && stalled_founder(p) == NULL
+                               ? " It lacks any write that the others acknowledged without it."
+                               : "");
     }
     if (unread != 0) {
-        return checkup_words(p->mem,
-                             UNKNOWN "the files do not show all the writes of %s. A WAL can have "
-                                     "many that the database file lacks.",
-                             profile_names(p, unread));
+        return text_printf(p->mem,
+                           UNKNOWN "the files do not show all the writes of %s. A WAL can have "
+                                   "many that the database file lacks.",
+                           profile_names(p, unread));
     }
     if (newest == 0 || p->backup.revision > highest) {
         return UNKNOWN "a backup or a file `revision` is ahead of all running members.";
     }
-    return checkup_words(
+    return text_printf(
         p->mem,
         "Among the members, the newest is that of %s, with revision %llu. The last writes before "
         "the outage can still be in another WAL, and a lost member may have had more.",
@@ -115,10 +116,10 @@ static const char *v2_warning(const struct profile *p)
         set |= value != NULL && !setting_is_off(value) ? 1U << i : 0;
     }
     return set == 0 ? ""
-                    : checkup_words(p->mem,
-                                    "\nYou may have v2 keys, because --enable-v2 is set on %s. No "
-                                    "revision counts them, and `read-copy` does not print them.",
-                                    profile_names(p, set));
+                    : text_printf(p->mem,
+                                  "\nYou may have v2 keys, because --enable-v2 is set on %s. No "
+                                  "revision counts them, and `read-copy` does not print them.",
+                                  profile_names(p, set));
 }
 
 static void advise_choosing(struct advice *a)
@@ -173,7 +174,7 @@ static void advise_guide(struct advice *a)
         "Keep the other members stopped until they join without their old data, and keep the "
         "copies until you have checked your keys. To rehearse your own script on simulated "
         "machines first, run `quorate runbook --from %s -- ./recover.sh`.",
-        minor >= 4 ? checkup_words(p->mem, "v3.%u", minor) : "latest",
+        minor >= 4 ? text_printf(p->mem, "v3.%u", minor) : "latest",
         advice_is_managed(a) ? ", or that of your distribution, whose tools delete data" : "",
         rehearsal_state(p));
 }

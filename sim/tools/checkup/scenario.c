@@ -2,6 +2,7 @@
 #include "impl.h"
 
 #include "base/json.h"
+#include "base/text.h"
 #include "runner/runner.h"
 
 /* The mean round trip of the simulator's links without a distance. */
@@ -99,7 +100,7 @@ static void add_distances(const struct profile *p, size_t members, bool reshaped
 
 static void add_clients(const struct profile *p, const struct variation *v, struct buf *out)
 {
-    const char *common = checkup_words(
+    const char *common = text_printf(
         p->mem, "timeout: %s%s%s",
         checkup_time(p->mem, within(5 * (p->round_trip_ns + p->sync_ns), SEC_NS, MIN_NS)),
         v->endpoints != NULL ? ", endpoints: " : "", v->endpoints != NULL ? v->endpoints : "");

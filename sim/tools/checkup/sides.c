@@ -1,5 +1,6 @@
 /* Groups the members by the history of their data. Raft makes members agree only if they began with
  * the same data and have kept it, so neither a majority nor an ID shows which side is right. */
+#include "base/text.h"
 #include "state_impl.h"
 
 static bool has_applied_all(const struct member_status *status)
@@ -232,8 +233,8 @@ static bool note_difference(const struct profile *p, struct sides *sides, size_t
         sides->are_clusters |= kinds[i / 2].is_of_clusters;
         sides->is_lasting |= kinds[i / 2].is_lasting;
         if (sides->reason == NULL) {
-            sides->reason = checkup_words(p->mem, "%s and %s %s", p->members[first].name,
-                                          p->members[second].name, reason);
+            sides->reason = text_printf(p->mem, "%s and %s %s", p->members[first].name,
+                                        p->members[second].name, reason);
         }
         return true;
     }

@@ -1,6 +1,7 @@
 /* Collects the findings of all checks, and sums them up. */
 #include "base/assert.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "state_impl.h"
 
 static const struct {
@@ -139,9 +140,9 @@ const char *findings_doubt(const struct cluster_state *s)
     }
     for (size_t i = 0; i < p->count; i++) {
         if (origin_has_changed_cluster(&p->members[i])) {
-            return checkup_words(p->mem,
-                                 "Cannot tell: %s has had the data of another cluster before.",
-                                 p->members[i].name);
+            return text_printf(p->mem,
+                               "Cannot tell: %s has had the data of another cluster before.",
+                               p->members[i].name);
         }
     }
     return NULL;
@@ -163,8 +164,8 @@ struct health_caveat findings_caveat(const struct cluster_state *s)
             bool is_restored = origin == ORIGIN_RESTORED;
             return (struct health_caveat){
                 is_restored ? "restored" : "forced",
-                checkup_words(p->mem, "Writes from before %s of %s may be lost.",
-                              is_restored ? "the restore" : "--force-new-cluster", m->name)};
+                text_printf(p->mem, "Writes from before %s of %s may be lost.",
+                            is_restored ? "the restore" : "--force-new-cluster", m->name)};
         }
     }
     return (struct health_caveat){0};
@@ -220,9 +221,9 @@ const char *findings_headline(const struct cluster_state *s)
 {
     const struct state_finding *f = findings_first_open(s);
     if (f != NULL) {
-        return checkup_words(s->mem, "%s: %s.",
-                             f->severity == SEVERITY_CRITICAL ? "Act now" : "Needs attention",
-                             f->title);
+        return text_printf(s->mem, "%s: %s.",
+                           f->severity == SEVERITY_CRITICAL ? "Act now" : "Needs attention",
+                           f->title);
     }
     if (has_problem(s)) {
         return "The files show only problems that you have accepted.";
@@ -242,15 +243,14 @@ const char *findings_headline(const struct cluster_state *s)
         return "The members are up now, but their logs show earlier errors.";
     }
     if (outages != NULL && findings_show_health(s)) {
-        return checkup_words(s->mem, "The cluster is healthy now %s Note that %s.", health_words(s),
-                             outages);
+        return text_printf(s->mem, "The cluster is healthy now %s Note that %s.", health_words(s),
+                           outages);
     }
     if (outages != NULL) {
-        return checkup_words(s->mem, "Cannot tell whether all members are up now, but %s.",
-                             outages);
+        return text_printf(s->mem, "Cannot tell whether all members are up now, but %s.", outages);
     }
     if (findings_show_health(s)) {
-        return checkup_words(s->mem, "The cluster is healthy %s", health_words(s));
+        return text_printf(s->mem, "The cluster is healthy %s", health_words(s));
     }
     return findings_show_all_up(s)
                ? "Cannot tell: the members in the files are up, but no list shows that they are "
@@ -301,7 +301,7 @@ static void describe_quorum(const struct cluster_state *s, struct buf *out)
         buf_add_str(out, ". The quorum survives no further failure.");
     } else {
         buf_printf(out, ". The quorum survives %s%d more failure%s.",
-                   is_upper_bound ? "at most " : "", spare, spare == 1 ? "" : "s");
+                   is_upper_bound ? "at most " : "", spare, text_plural(spare));
     }
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/json_read.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define CELLS_MAX    20
@@ -42,11 +43,6 @@ struct row {
 static bool has(struct slice text, const char *part)
 {
     return text_find(text, part) >= 0;
-}
-
-static const char *copy(const struct reading *r, struct slice text)
-{
-    return text.len > 0 ? mem_strdup(r->p->mem, (const char *)text.ptr, text.len) : "";
 }
 
 /* True if one server cannot have sent both responses, first that in `m` and then this one. */
@@ -152,7 +148,7 @@ static void take_failure(struct reading *r, struct slice endpoint)
 {
     struct profile *p = r->p;
     struct failed_endpoint failure = r->next_failure;
-    failure.url = copy(r, endpoint);
+    failure.url = text_copy_slice(r->p->mem, endpoint);
     r->next_failure = (struct failed_endpoint){0};
     r->failures++;
     if (profile_place_failure(p, &failure)) {
@@ -179,7 +175,7 @@ static void note_error(struct reading *r, struct slice line)
     if (sign == SIGN_CERTIFICATE_EXPIRED || sign == SIGN_CERTIFICATE_INVALID) {
         failure->sign = sign;
         failure->evidence =
-            checkup_words(r->p->mem, "%s:%zu says \"%s\"", r->path, r->line, symptom->words);
+            text_printf(r->p->mem, "%s:%zu says \"%s\"", r->path, r->line, symptom->words);
     }
     if (slice_starts_with(line, "{")) {
         r->p->collected_ns = MAX(r->p->collected_ns, log_time_of(r->p->mem, line));
@@ -199,7 +195,7 @@ static bool read_size(const struct reading *r, struct slice cell, uint64_t *byte
 {
     static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
     char *end = NULL;
-    double value = strtod(copy(r, text_word(&cell)), &end);
+    double value = strtod(text_copy_slice(r->p->mem, text_word(&cell)), &end);
     bool valid = *end == '\0' && value >= 0 && value < 1e4;
     for (size_t i = 0; i < COUNT(units) && valid; i++) {
         if (slice_eq_str(cell, units[i])) {
@@ -220,8 +216,8 @@ static bool is_boolean(struct slice cell)
  * indexes in this order. Returns false if the row is damaged. */
 static bool read_row(struct reading *r, struct slice line, const struct slice *cells)
 {
-    struct row row = {.endpoint = copy(r, cells[0]),
-                      .version = copy(r, cells[2]),
+    struct row row = {.endpoint = text_copy_slice(r->p->mem, cells[0]),
+                      .version = text_copy_slice(r->p->mem, cells[2]),
                       .lacks_leader = has(line, "no leader")};
     uint64_t *sizes[] = {&row.bytes, &row.used_bytes, &row.quota_bytes};
     size_t size_count = 0;
@@ -247,8 +243,8 @@ static bool read_row(struct reading *r, struct slice line, const struct slice *c
 
 static const char *talos_endpoint(const struct reading *r, struct slice node)
 {
-    return checkup_words(r->p->mem, has(node, ":") ? "https://[%s]:2379" : "https://%s:2379",
-                         copy(r, node));
+    return text_printf(r->p->mem, has(node, ":") ? "https://[%s]:2379" : "https://%s:2379",
+                       text_copy_slice(r->p->mem, node));
 }
 
 /* Takes a size such as "8.0 MB" from the front of *line. */
@@ -256,7 +252,8 @@ static bool take_size(const struct reading *r, struct slice *line, uint64_t *byt
 {
     struct slice number = text_word(line);
     struct slice unit = text_word(line);
-    const char *size = checkup_words(r->p->mem, "%s %s", copy(r, number), copy(r, unit));
+    const char *size = text_printf(r->p->mem, "%s %s", text_copy_slice(r->p->mem, number),
+                                   text_copy_slice(r->p->mem, unit));
     return read_size(r, slice_str(size), bytes);
 }
 
@@ -277,7 +274,7 @@ static bool read_talos_row(struct reading *r, struct slice line)
     struct slice learner = text_word(&line);
     struct slice version = text_word(&line);
     row.learner = slice_eq_str(learner, "true");
-    row.version = slice_starts_with(version, "3.") ? copy(r, version) : NULL;
+    row.version = slice_starts_with(version, "3.") ? text_copy_slice(r->p->mem, version) : NULL;
     row.leads = row.status.leader_id == row.id;
     row.lacks_leader = row.status.leader_id == 0;
     if (is_boolean(learner)) {
@@ -393,9 +390,9 @@ static bool read_json_field(struct reading *r, struct row *row, struct slice key
                    {"hash_revision", &row->status.hash_revision},
                    {"compact_revision", &row->status.hash_compacted}};
     if (slice_eq_str(key, "Endpoint")) {
-        row->endpoint = copy(r, j->text);
+        row->endpoint = text_copy_slice(r->p->mem, j->text);
     } else if (slice_eq_str(key, "version")) {
-        row->version = copy(r, j->text);
+        row->version = text_copy_slice(r->p->mem, j->text);
     } else if (slice_eq_str(key, "isLearner")) {
         row->learner = j->token == JSON_TRUE;
     }

@@ -1,6 +1,7 @@
 /* Who the voters are if there is no member list. The logs can tell that, and other files can
  * suggest it. Members that only a simulation needs are marked as assumed, and no finding sees them.
  */
+#include "base/text.h"
 #include "impl.h"
 
 #define USUAL_VOTERS 3
@@ -246,7 +247,7 @@ static void add_initial_members(struct profile *p, const struct slice *names, si
         known += has_name(p, names[i]);
     }
     for (size_t i = 0; i < count && known == p->count; i++) {
-        const char *name = mem_strdup(p->mem, (const char *)names[i].ptr, names[i].len);
+        const char *name = text_copy_slice(p->mem, names[i]);
         if (settings_is_unresolved(name)) {
             profile_note(p, PROFILE_WARNING,
                          "the name %.40s in initial-cluster is not filled in; pass --members, or "
@@ -322,7 +323,7 @@ void profile_assume_voters(struct profile *p)
     }
     profile_sort_members(p);
     profile_note(p, PROFILE_ASSUMED, "%zu voter%s, %s (pass --members to use yours)", count,
-                 count == 1 ? "" : "s", guesses[best].source);
+                 text_plural(count), guesses[best].source);
 }
 
 const struct profile *profile_without_assumptions(const struct profile *p)

@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "figures/all_serve.h"
 
 #define MARKED 0.1 /* a relative difference from which a figure is shown before the others */
@@ -54,7 +55,7 @@ void side_write_distortions(const struct side *side, const char *title, struct b
     for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
         if (caveat_distorts_metrics(kind) && side->caveats[kind] > 0) {
             buf_printf(out, "%s%llu run%s: %s\n", title, (unsigned long long)side->caveats[kind],
-                       side->caveats[kind] == 1 ? "" : "s", caveat_words(kind));
+                       text_plural(side->caveats[kind]), caveat_words(kind));
         }
     }
 }
@@ -67,10 +68,9 @@ void side_write_bounds(const struct side *side, const char *title, struct buf *o
             continue;
         }
         buf_printf(out, "%s%llu run%s: %s%s%s may be worse (seed %llu: ", title,
-                   (unsigned long long)series->uncertain_runs,
-                   series->uncertain_runs == 1 ? "" : "s", series->group,
-                   *series->group != '\0' ? ": " : "", figure_types[series->kind].name,
-                   (unsigned long long)series->uncertain_seed);
+                   (unsigned long long)series->uncertain_runs, text_plural(series->uncertain_runs),
+                   series->group, *series->group != '\0' ? ": " : "",
+                   figure_types[series->kind].name, (unsigned long long)series->uncertain_seed);
         figure_write_bounds(&series->uncertain, out);
         buf_add_str(out, ")\n");
     }

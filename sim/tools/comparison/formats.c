@@ -200,10 +200,9 @@ void comparison_script(const struct comparison *c, const char *name, struct buf 
     }
     for (size_t i = 0; i < c->sides.count; i++) {
         const struct side *side = &c->sides.items[i];
-        struct buf title = {.mem = c->mem};
-        buf_printf(&title, "warning for %s: ", side->label);
-        side_write_distortions(side, buf_cstr(&title), &rest);
-        side_write_bounds(side, buf_cstr(&title), &rest);
+        const char *title = text_printf(c->mem, "warning for %s: ", side->label);
+        side_write_distortions(side, title, &rest);
+        side_write_bounds(side, title, &rest);
         for (size_t k = 0; k < side->not_done.list.count; k++) {
             buf_printf(&rest, "warning for %s: %s\n", side->label,
                        side->not_done.list.items[k].text);

@@ -1,6 +1,7 @@
 /* The errors and warnings that the logs repeat or end with, and the lines that were not read. */
 #include "base/json.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* A log ends with what it has in its last minute or its last lines. */
@@ -119,7 +120,6 @@ const char *log_error_member(const struct log_history *h, const struct log_liste
 /* Returns NULL if the error is about no peer. */
 static const char *peer_name(const struct log_history *h, const struct log_error *e)
 {
-    struct buf id = {.mem = h->mem};
     if (e->peer_id == 0) {
         return e->host[0] != '\0' ? e->host : NULL;
     }
@@ -128,8 +128,7 @@ static const char *peer_name(const struct log_history *h, const struct log_error
             return h->members[i].name;
         }
     }
-    buf_printf(&id, "%llx", (unsigned long long)e->peer_id);
-    return buf_cstr(&id);
+    return text_printf(h->mem, "%llx", (unsigned long long)e->peer_id);
 }
 
 const char *log_error_text(struct mem *mem, const struct log_error *e)
@@ -260,7 +259,7 @@ void log_unread_write(const struct log_reader *r, struct buf *out)
         for (enum log_unread_kind kind = 0; kind < UNREAD_KINDS; kind++) {
             if (file->lines[kind] > 0) {
                 buf_printf(out, "%s%llu line%s of %s %s %s", separator,
-                           (unsigned long long)file->lines[kind], file->lines[kind] == 1 ? "" : "s",
+                           (unsigned long long)file->lines[kind], text_plural(file->lines[kind]),
                            file->path, file->lines[kind] == 1 ? "was" : "were", words[kind]);
                 separator = "; ";
             }

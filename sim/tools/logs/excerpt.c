@@ -10,12 +10,6 @@
 #define HEAD_BYTES    170 /* of a long message; its cause is mostly at its end */
 #define TAIL_BYTES    110
 
-static bool ends_with(const struct buf *out, const char *part)
-{
-    size_t len = strlen(part);
-    return out->len >= len && memcmp(out->ptr + out->len - len, part, len) == 0;
-}
-
 /* Removes a quoted text and its closing quote from the front of *rest. */
 static struct slice take_quoted(struct slice *rest)
 {
@@ -57,16 +51,16 @@ static size_t secret_length(const struct buf *out, struct slice text)
     while (digits < text.len && isxdigit(text.ptr[digits])) {
         digits++;
     }
-    if (digits > ID_DIGITS_MAX || ends_with(out, "(hex)")) {
+    if (digits > ID_DIGITS_MAX || slice_ends_with(buf_slice(out), "(hex)")) {
         return digits;
     }
     struct slice word = slice_of(text.ptr, word_length(text));
-    if (ends_with(out, "://") && has(word, "@")) {
+    if (slice_ends_with(buf_slice(out), "://") && has(word, "@")) {
         return (size_t)line_find(word, "@");
     }
     bool is_value = last == '=' && !has(word, "://") && !slice_starts_with(word, "(") &&
                     line_front(word, LOG_HEX_DIGITS ",)").len < word.len;
-    return is_value || ends_with(out, "token: ") ? word.len : 0;
+    return is_value || slice_ends_with(buf_slice(out), "token: ") ? word.len : 0;
 }
 
 static void add_text(struct buf *out, struct slice rest)
@@ -84,8 +78,10 @@ static void add_text(struct buf *out, struct slice rest)
             buf_add_str(out, OMITTED);
         } else if (c != '"') {
             buf_add_u8(out, isspace(c) ? ' ' : c);
-        } else if (is_in_error || ends_with(out, "error ") || ends_with(out, "desc = ") ||
-                   ends_with(out, "err=") || ends_with(out, "error=")) {
+        } else if (is_in_error || slice_ends_with(buf_slice(out), "error ") ||
+                   slice_ends_with(buf_slice(out), "desc = ") ||
+                   slice_ends_with(buf_slice(out), "err=") ||
+                   slice_ends_with(buf_slice(out), "error=")) {
             is_in_error = !is_in_error;
             buf_add_u8(out, c);
         } else {

@@ -1,5 +1,6 @@
 /* Merges the events of all sources by member and time, and makes facts of them. */
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define NO_FACT SIZE_MAX
@@ -100,10 +101,9 @@ static void gather_members(struct log_history *h, struct log_reader *r)
     }
     h->member_count = r->id_count;
     for (size_t i = 0; i < h->member_count; i++) {
-        struct buf id = {.mem = h->mem};
-        buf_printf(&id, "%llx", (unsigned long long)r->ids[i]);
+        const char *id = text_printf(h->mem, "%llx", (unsigned long long)r->ids[i]);
         h->members[i].id = r->ids[i];
-        h->members[i].name = h->members[i].name != NULL ? h->members[i].name : buf_cstr(&id);
+        h->members[i].name = h->members[i].name != NULL ? h->members[i].name : id;
     }
 }
 

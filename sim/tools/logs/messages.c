@@ -1,5 +1,6 @@
 /* The messages of etcd 3.2 to 3.7 that become events. Each is recognised only by its first words,
  * because a client's key can appear further on in a line. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Warnings that repeat within this time are one event. */
@@ -102,7 +103,7 @@ static void take_name(const struct taking *t, struct slice name)
 {
     if (name.len > 0 && !slice_eq_str(name, t->s->name != NULL ? t->s->name : "")) {
         mem_free(t->r->mem, t->s->name);
-        t->s->name = mem_strdup(t->r->mem, (const char *)name.ptr, name.len);
+        t->s->name = text_copy_slice(t->r->mem, name);
     }
 }
 
@@ -114,7 +115,7 @@ static void take_url(const struct taking *t, struct slice text, char **url)
         line_front(slice_from(text, at >= 0 ? (size_t)at : text.len), LOG_NAME_CHARACTERS ":/");
     if (has(found, "://") && found.ptr[found.len - 1] != '/') {
         mem_free(t->r->mem, *url);
-        *url = mem_strdup(t->r->mem, (const char *)found.ptr, found.len);
+        *url = text_copy_slice(t->r->mem, found);
     }
 }
 
@@ -131,7 +132,7 @@ static void take_data_dir(const struct taking *t, struct slice path)
     if (!is_plain) {
         t->s->data_dir = NULL;
     } else if (t->s->data_dir == NULL || !slice_eq_str(path, t->s->data_dir)) {
-        t->s->data_dir = mem_strdup(t->r->mem, (const char *)path.ptr, path.len);
+        t->s->data_dir = text_copy_slice(t->r->mem, path);
     }
 }
 

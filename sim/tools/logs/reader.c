@@ -1,5 +1,6 @@
 /* Gives each line a time and a source, and keeps the last ones. */
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define TAIL_BYTES ((size_t)1 << 20)
@@ -132,14 +133,14 @@ static struct log_source *labelled_source(struct log_reader *r, struct slice lab
     for (size_t i = r->source_count; i-- > 0 && r->sources[i].file == r->file.number;) {
         struct log_source *s = &r->sources[i];
         if (*s->label == '\0' && s->clock == LOG_CLOCK_NONE) { /* a heading, or a prompt */
-            s->label = label.len > 0 ? mem_strdup(r->mem, (const char *)label.ptr, label.len) : "";
+            s->label = label.len > 0 ? text_copy_slice(r->mem, label) : "";
         }
         if (s->is_current && slice_eq_str(label, s->label)) {
             return s;
         }
     }
     bool needs_copy = label.len > 0 && r->source_count < LOG_SOURCES_MAX;
-    return add_source(r, needs_copy ? mem_strdup(r->mem, (const char *)label.ptr, label.len) : "");
+    return add_source(r, needs_copy ? text_copy_slice(r->mem, label) : "");
 }
 
 /* Returns the source that gets the lines of `old` from now on, or `old` if there are too many. */
@@ -174,7 +175,7 @@ static struct log_source *change_author(struct log_reader *r, struct log_source 
         return s;
     }
     if (old->name != NULL && s->name == NULL) {
-        s->name = mem_strdup(r->mem, old->name, strlen(old->name));
+        s->name = text_copy(r->mem, old->name);
     }
     s->data_dir = old->data_dir;
     old->data_dir = old->lives.count > 0 ? old->lives.items[old->lives.count - 1].data_dir : NULL;

@@ -2,6 +2,7 @@
  * also corrected by what etcdctl of 3.5 sends. */
 #define _GNU_SOURCE /* for strverscmp */
 #include "base/each.h"
+#include "base/text.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
 #include "rules/bug_match.h"
@@ -39,7 +40,6 @@ int plan_take_target(struct plan *plan, const struct target *target, struct buf 
 int plan_take_version(struct plan *plan, const char *text, struct buf *why)
 {
     struct slice rest = slice_str(text + (*text == 'v'));
-    struct buf version = {.mem = plan->mem};
     uint64_t minor = 0;
     uint64_t patch = 0;
     if (!slice_eq_str(slice_cut(&rest, '.'), "3") ||
@@ -51,8 +51,8 @@ int plan_take_version(struct plan *plan, const char *text, struct buf *why)
                    text);
         return ERR_USAGE;
     }
-    buf_printf(&version, "etcd 3.%llu.%llu", (unsigned long long)minor, (unsigned long long)patch);
-    plan->version = buf_cstr(&version);
+    plan->version = text_printf(plan->mem, "etcd 3.%llu.%llu", (unsigned long long)minor,
+                                (unsigned long long)patch);
     plan->etcd = true;
     return 0;
 }
@@ -96,15 +96,15 @@ static void advise_member_list(struct plan *plan)
 static void advise_restore(struct plan *plan)
 {
     bool bumps = is_since(plan, is_since(plan, "etcd 3.5") ? "etcd 3.5.10" : "etcd 3.4.27");
-    struct buf text = {.mem = plan->mem};
     if (plan->version == NULL) {
         return;
     }
-    buf_printf(&text, "Restore with `%s snapshot restore%s",
-               is_since(plan, "etcd 3.5") ? "etcdutl" : "etcdctl",
-               bumps ? " --bump-revision 1000000000 --mark-compacted`, or watchers can miss events."
-                     : "`, and restart all watchers, or they can miss events.");
-    note(plan, buf_cstr(&text));
+    const char *text = text_printf(
+        plan->mem, "Restore with `%s snapshot restore%s",
+        is_since(plan, "etcd 3.5") ? "etcdutl" : "etcdctl",
+        bumps ? " --bump-revision 1000000000 --mark-compacted`, or watchers can miss events."
+              : "`, and restart all watchers, or they can miss events.");
+    note(plan, text);
 }
 
 /* True if a step of some order removes a voter from a cluster of two. */

@@ -307,7 +307,7 @@ static int add_listed(struct member_list *list, struct listed_member *m)
                    plan->members[i].name);
     }
     plan->members[i].client_urls = m->client_urls.len > 0 ? buf_cstr(&m->client_urls) : NULL;
-    plan->members[i].id = m->id != 0 ? mem_strdup(plan->mem, id, strlen(id)) : NULL;
+    plan->members[i].id = m->id != 0 ? text_copy(plan->mem, id) : NULL;
     plan->now.role[i] = !m->learner            ? PLAN_VOTER
                         : m->waits && !started ? PLAN_WAITING
                                                : PLAN_LEARNER;
@@ -391,7 +391,7 @@ void plan_warn_of_loopback(struct plan *plan)
     struct buf names = {.mem = plan->mem};
     for (const struct plan_member *m = plan->members; m < plan->members + plan->member_count; m++) {
         if (!m->fresh && plan_urls_are_loopback(m->peer_url)) {
-            buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", m->name);
+            buf_printf(&names, "%s%s", text_comma(names.len), m->name);
         }
     }
     if (names.len > 0) {

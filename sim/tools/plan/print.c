@@ -253,7 +253,7 @@ static void add_conclusion(const struct shown *s, struct buf *out)
         buf_printf(out, "%s is safe, too, with ", letters(i, name));
         if (more > 0) {
             buf_printf(out, "%zu more moment%s at which one member's failure stalls it.\n", more,
-                       more == 1 ? "" : "s");
+                       text_plural(more));
         } else {
             buf_add_str(out, "equally few moments at which one member's failure stalls it.\n");
         }
@@ -265,7 +265,7 @@ static void add_conclusion(const struct shown *s, struct buf *out)
     }
     if (s->count < s->plan->orders.count) {
         buf_printf(out, "%zu similar order%s: --all\n", s->plan->orders.count - s->count,
-                   s->plan->orders.count - s->count == 1 ? "" : "s");
+                   text_plural(s->plan->orders.count - s->count));
     }
 }
 
@@ -384,6 +384,6 @@ void plan_tell(const struct plan *plan, bool all, struct buf *out)
     }
     buf_printf(out, "%llu simulated runs with %llu seed%s, strict reconfiguration check %s\n",
                (unsigned long long)plan->runs, (unsigned long long)plan->seeds,
-               plan->seeds == 1 ? "" : "s", plan->lax ? "off" : "on");
+               text_plural(plan->seeds), plan->lax ? "off" : "on");
     wrap_lines(out, start);
 }

@@ -27,11 +27,6 @@ static bool take(struct slice *rest, uint8_t separator, struct slice *part)
     return true;
 }
 
-static const char *copy(const struct plan *plan, struct slice text)
-{
-    return mem_strdup(plan->mem, (const char *)text.ptr, text.len);
-}
-
 bool is_member_name(struct slice name)
 {
     for (struct slice rest = name; rest.len > 0; rest = slice_from(rest, slice_utf8_length(rest))) {
@@ -116,8 +111,9 @@ static enum plan_verb wish_for(const struct plan *plan, size_t member)
 int members_add(struct plan *plan, struct slice name, struct slice urls, struct buf *why)
 {
     if (!is_member_name(name) || !is_url_list(urls)) {
-        buf_printf(why, "\"%.60s%s%.60s\" is not a member: NAME or NAME=PEER_URL", copy(plan, name),
-                   urls.len > 0 ? "=" : "", copy(plan, urls));
+        buf_printf(why, "\"%.60s%s%.60s\" is not a member: NAME or NAME=PEER_URL",
+                   text_copy_slice(plan->mem, name), urls.len > 0 ? "=" : "",
+                   text_copy_slice(plan->mem, urls));
         return ERR_USAGE;
     }
     size_t old = find(plan, name);
@@ -132,8 +128,8 @@ int members_add(struct plan *plan, struct slice name, struct slice urls, struct 
         return ERR_USAGE;
     }
     struct plan_member *m = &plan->members[plan->member_count++];
-    m->name = old != SIZE_MAX ? plan->members[old].name : copy(plan, name);
-    m->peer_url = urls.len > 0      ? copy(plan, urls)
+    m->name = old != SIZE_MAX ? plan->members[old].name : text_copy_slice(plan->mem, name);
+    m->peer_url = urls.len > 0      ? text_copy_slice(plan->mem, urls)
                   : old != SIZE_MAX ? plan->members[old].peer_url
                                     : NULL;
     return 0;
@@ -172,15 +168,13 @@ int plan_take_members(struct plan *plan, const char *list, struct buf *why)
         if (text_word(&words).len < name.len || slice_find(name, ';') >= 0 ||
             slice_find(name, '/') >= 0) {
             buf_printf(why, "\"%.60s\" is not a member: NAME or NAME=PEER_URL, separated by commas",
-                       copy(plan, name));
+                       text_copy_slice(plan->mem, name));
             return ERR_USAGE;
         }
         /* As in --initial-cluster, a name is repeated for each of its URLs. */
         if (i != SIZE_MAX && url.len > 0 && is_url_list(url) && plan->members[i].peer_url != NULL) {
-            struct buf urls;
-            buf_init(&urls, plan->mem);
-            buf_printf(&urls, "%s,%s", plan->members[i].peer_url, copy(plan, url));
-            plan->members[i].peer_url = buf_cstr(&urls);
+            plan->members[i].peer_url = text_printf(plan->mem, "%s,%s", plan->members[i].peer_url,
+                                                    text_copy_slice(plan->mem, url));
             continue;
         }
         if (members_add(plan, name, url, why) != 0) {

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/list.h"
+#include "base/text.h"
 #include "cluster/cluster.h"
 #include "ctl/ctl.h"
 #include "etcd/versions.h"
@@ -131,7 +132,7 @@ static bool launch(struct play *play, struct task *node, const char *const *word
     struct buf error = {.mem = play->mem};
     struct ctl_line line;
     for (size_t i = 0; i < count; i++) {
-        args[i + 1] = journal_copy(journal, slice_str(words[i]));
+        args[i + 1] = text_copy(journal->mem, words[i]);
     }
     if (ctl_line_read(how.args, count, &line, &error) != 0 || target == NULL ||
         !ctl_line_is(&line, "snapshot", "restore")) {
@@ -533,7 +534,7 @@ void play_free(struct play *play)
 {
     const char *trouble = trouble_of(play);
     if (trouble != NULL) {
-        play->plan->trouble = mem_strdup(play->plan->mem, trouble, strlen(trouble));
+        play->plan->trouble = text_copy(play->plan->mem, trouble);
     }
     platform_free(play->platform);
     cluster_fini(&play->cluster);

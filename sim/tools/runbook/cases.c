@@ -19,11 +19,6 @@ const char *const fault_column_names[FAULT_COLUMNS] = {[COLUMN_INTERRUPT] = "int
                                                        [COLUMN_SLOW_START] = "slow-start",
                                                        [COLUMN_CRASH] = "crash"};
 
-static const char *copy(struct mem *mem, const char *text)
-{
-    return mem_strdup(mem, text, strlen(text));
-}
-
 static void add_row(struct runbook_table *table, const struct journal *journal,
                     const struct runbook_command *command)
 {
@@ -32,18 +27,18 @@ static void add_row(struct runbook_table *table, const struct journal *journal,
     size_t files = 0;
     ARRAY_EACH (change, command->changes) {
         if (change->kind != CHANGE_FILE || ++files <= CHANGES_SHOWN) {
-            buf_printf(&changes, "%s%s", changes.len > 0 ? ", " : "", change->what);
+            buf_printf(&changes, "%s%s", text_comma(changes.len), change->what);
             buf_add_str(&changes, change->is_uncertain ? " (no result)" : "");
         }
     }
     buf_add_str(&changes, files > CHANGES_SHOWN ? ", and changes further files" : "");
     *ARRAY_PUSH(table->mem, table->rows) = (struct table_row){
-        .text = copy(table->mem, command->text),
+        .text = text_copy(table->mem, command->text),
         .host = command->host != SIZE_MAX
-                    ? copy(table->mem, journal->s->members[command->host].name)
+                    ? text_copy(table->mem, journal->s->members[command->host].name)
                     : NULL,
-        .task = command->task != NULL ? copy(table->mem, command->task->name) : NULL,
-        .task_host = command->task != NULL ? copy(table->mem, command->task->host) : NULL,
+        .task = command->task != NULL ? text_copy(table->mem, command->task->name) : NULL,
+        .task_host = command->task != NULL ? text_copy(table->mem, command->task->host) : NULL,
         .changes = buf_cstr(&changes),
         .shared_ns = journal_time(journal, reached_ns)};
 }
@@ -64,7 +59,7 @@ static void add_case(struct runbook_table *table, const struct journal *journal,
         .name = buf_cstr(&name),
         .command = command,
         .column = column,
-        .victim = victim != 0 ? copy(table->mem, journal->s->members[victim - 1].name) : NULL,
+        .victim = victim != 0 ? text_copy(table->mem, journal->s->members[victim - 1].name) : NULL,
         .rating = RATING_NOT_RUN,
         .fingerprint = "",
         .text = "",
@@ -151,12 +146,11 @@ static void add_fault_cases(struct runbook_table *table, const struct run *run)
         const size_t before = table->cases.count;
         add_cases_of(table, journal, number);
         if (table->cases.count > SCENARIO_CASES_MAX || number > RUNBOOK_COMMANDS_MAX) {
-            struct buf gap = {.mem = table->mem};
-            buf_printf(&gap,
-                       "The commands from %zu on are not tested, because a table has at most %d "
-                       "cases. Choose fewer --faults, or test the runbook in parts.",
-                       number, SCENARIO_CASES_MAX);
-            table->gap = buf_cstr(&gap);
+            table->gap = text_printf(
+                table->mem,
+                "The commands from %zu on are not tested, because a table has at most %d "
+                "cases. Choose fewer --faults, or test the runbook in parts.",
+                number, SCENARIO_CASES_MAX);
             table->cases.count = before;
             return;
         }
@@ -276,12 +270,10 @@ const char *row_command(const struct runbook_table *table, const struct table_ro
 
 const char *row_title(const struct runbook_table *table, const struct table_row *row)
 {
-    struct buf text = {.mem = table->mem};
     if (row->task == NULL) {
         return row_command(table, row);
     }
-    buf_printf(&text, "[%s] %s", row->task_host, row->task);
-    return buf_cstr(&text);
+    return text_printf(table->mem, "[%s] %s", row->task_host, row->task);
 }
 
 const struct table_case *table_find(const struct runbook_table *table, size_t command,

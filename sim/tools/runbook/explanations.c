@@ -12,7 +12,7 @@ static bool reads_as_error(struct slice line, struct mem *mem)
     static const char *const words[] = {"error",     "fatal",    "failed",    "cannot",
                                         "denied",    "refused",  "not found", "no such",
                                         "timed out", "closed by"};
-    const char *text = mem_strdup(mem, (const char *)line.ptr, line.len);
+    const char *text = text_copy_slice(mem, line);
     for (size_t i = 0; i < COUNT(words); i++) {
         if (strcasestr(text, words[i]) != NULL) {
             return strstr(text, " unreachable=") == NULL; /* as in Ansible's PLAY RECAP */
@@ -150,7 +150,7 @@ void explanation_write(const struct journal *journal, struct buf *out)
 static const char *cut_text(struct mem *mem, struct slice *rest, char end)
 {
     const struct slice text = slice_cut(rest, end);
-    return text.len > 0 ? mem_strdup(mem, (const char *)text.ptr, text.len) : "";
+    return text.len > 0 ? text_copy_slice(mem, text) : "";
 }
 
 void case_take_explanation(struct runbook_table *table, struct table_case *c, struct slice *rest)
@@ -208,7 +208,7 @@ const char *table_caveat_cases(const struct runbook_table *table, size_t caveat)
         const bool is_warning =
             c->rating == RATING_WARNING && strstr(table->caveats.items[caveat], c->text) != NULL;
         if (has_caveat(c, caveat) && !is_warning) {
-            buf_printf(&names, "%s%s", count++ > 0 ? ", " : "", c->name);
+            buf_printf(&names, "%s%s", text_comma(count++), c->name);
         }
     }
     return count == table->cases.count ? "all cases" : buf_cstr(&names);

@@ -152,12 +152,11 @@ void table_write_indented(const char *text, size_t indent, struct buf *out)
 static void add_details(const struct runbook_table *table, const struct table_row *row,
                         struct buf *out)
 {
-    struct buf changes = {.mem = table->mem};
     if (row->task != NULL) {
         table_write_indented(row_command(table, row), NUMBER_COLUMNS, out);
     }
-    buf_printf(&changes, "-> %s", row->changes);
-    table_write_indented(buf_cstr(&changes), NUMBER_COLUMNS, out);
+    const char *changes = text_printf(table->mem, "-> %s", row->changes);
+    table_write_indented(changes, NUMBER_COLUMNS, out);
 }
 
 /* True if a cell reads "FAIL 0s". */

@@ -1,6 +1,7 @@
 /* The results of the cases. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/known.h"
 #include "journal/runbook.h"
@@ -32,11 +33,6 @@ void table_describe_run(const struct run *run, struct buf *out)
     explanation_write(run_journal(run), out);
 }
 
-static const char *copy(struct mem *mem, struct slice text)
-{
-    return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
-}
-
 bool case_has_bug(const struct table_case *c, size_t bug)
 {
     ARRAY_EACH (index, c->bugs) {
@@ -55,8 +51,8 @@ static struct table_bug *add_bug(struct runbook_table *table, struct table_case 
         i++;
     }
     if (i == table->bugs.count) {
-        *ARRAY_PUSH(table->mem, table->bugs) =
-            (struct table_bug){copy(table->mem, name), copy(table->mem, text), false};
+        *ARRAY_PUSH(table->mem, table->bugs) = (struct table_bug){
+            text_copy_slice(table->mem, name), text_copy_slice(table->mem, text), false};
     }
     if (!case_has_bug(c, i)) {
         *ARRAY_PUSH(table->mem, c->bugs) = i;
@@ -81,7 +77,7 @@ static void set_failure(struct runbook_table *table, struct table_case *c,
     }
     buf_add_str(&text, failure->reason);
     c->text = buf_cstr(&text);
-    c->fingerprint = copy(table->mem, slice_str(failure->fingerprint));
+    c->fingerprint = text_copy(table->mem, failure->fingerprint);
 }
 
 static void add_bug_failure(struct runbook_table *table, struct table_case *c,
@@ -157,8 +153,8 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     c->exit_code = (int)read_u32(&r) - 1;
     const bool is_checked = read_u8(&r) != 0;
     struct slice rest = read_bytes(&r, r.len);
-    c->text = copy(table->mem, slice_cut(&rest, '\0'));
-    c->culprit = copy(table->mem, slice_cut(&rest, '\0'));
+    c->text = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
+    c->culprit = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
     case_take_versions(table, c, &rest);
     case_take_explanation(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
@@ -286,7 +282,7 @@ void table_write_totals(const struct runbook_table *table, struct buf *out)
         with_bugs += c->bugs.count > 0;
         counts[c->rating]++;
     }
-    buf_printf(out, "%zu case%s", table->cases.count, table->cases.count == 1 ? "" : "s");
+    buf_printf(out, "%zu case%s", table->cases.count, text_plural(table->cases.count));
     for (enum case_rating rating = 0; rating < RATINGS; rating++) {
         if (counts[rating] > 0) {
             buf_printf(out, "%s%zu %s%s", joint, counts[rating],

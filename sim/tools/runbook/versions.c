@@ -1,4 +1,5 @@
 /* The versions of etcd that the members run at the end of a case. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/servers.h"
 
@@ -19,9 +20,8 @@ void case_take_versions(struct runbook_table *table, struct table_case *c, struc
     c->versions.count = 0;
     for (struct slice name; (name = slice_cut(rest, '\0')).len > 0;) {
         const struct slice version = slice_cut(rest, '\0');
-        *ARRAY_PUSH(table->mem, c->versions) =
-            (struct member_version){mem_strdup(table->mem, (const char *)name.ptr, name.len),
-                                    mem_strdup(table->mem, (const char *)version.ptr, version.len)};
+        *ARRAY_PUSH(table->mem, c->versions) = (struct member_version){
+            text_copy_slice(table->mem, name), text_copy_slice(table->mem, version)};
     }
 }
 

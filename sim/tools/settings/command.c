@@ -1,4 +1,5 @@
 /* Command lines: their words, their variables, and the flags that they give to etcd. */
+#include "base/text.h"
 #include "impl.h"
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
@@ -127,7 +128,7 @@ bool command_assigns(struct settings *s, const char *word, size_t line)
         return false;
     }
     settings_push(s, &s->variables,
-                  (struct setting){.name = settings_copy(s, slice_of(word, len)),
+                  (struct setting){.name = text_copy_slice(s->mem, slice_of(word, len)),
                                    .value = word + len + 1,
                                    .line = line});
     return true;
@@ -164,7 +165,8 @@ static struct slice version_of(const char *image)
 
 void command_note_image(struct settings *s, const char *image)
 {
-    s->version = version_of(image).len > 0 ? settings_copy(s, version_of(image)) : s->version;
+    s->version =
+        version_of(image).len > 0 ? text_copy_slice(s->mem, version_of(image)) : s->version;
     if (strstr(image, "bitnami") != NULL) {
         s->image_data_dir = "/bitnami/etcd/data";
     }

@@ -1,5 +1,6 @@
 /* YAML and JSON that configure etcd through another program. The nodes of a document are searched
  * as a flat list, so it does not matter how deep a container lies, and aliases cause no loops. */
+#include "base/text.h"
 #include "nodes.h"
 
 struct reading {
@@ -161,11 +162,10 @@ static void take_container(struct reading *r, const yaml_node_t *parent, const y
     take_pairs(r, get(r, node, "environment"), SETTING_VARIABLE);
     file = file != NULL ? file : get(r, node, "envFrom");
     if (file != NULL) {
-        s->wanted = (struct setting){.name = *node_text(file) != '\0'
-                                                 ? settings_copy(s, slice_str(node_text(file)))
-                                                 : "envFrom",
-                                     .path = s->path,
-                                     .line = node_line(file)};
+        s->wanted = (struct setting){
+            .name = *node_text(file) != '\0' ? text_copy(s->mem, node_text(file)) : "envFrom",
+            .path = s->path,
+            .line = node_line(file)};
     }
     add_words(r, get(r, node, "entrypoint"), &words);
     add_words(r, get(r, node, "command"), &words);

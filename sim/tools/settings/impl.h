@@ -12,7 +12,6 @@
     "`kubectl kustomize`; for Compose with variables, that of `docker compose config`"
 
 /* settings.c */
-const char *settings_copy(struct settings *s, struct slice text);
 /* Appends an item of the present file. A full list drops it, and settings_finish then fails. */
 void settings_push(struct settings *s, struct setting_list *list, struct setting item);
 /* Adds a flag that is written as NAME=VALUE or NAME, with or without dashes. */

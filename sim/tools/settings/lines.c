@@ -1,4 +1,5 @@
 /* The forms that consist of lines: systemd units, files of variables, and scripts. */
+#include "base/text.h"
 #include "impl.h"
 
 /* Returns the next line with those that continue it, without comments. Line feeds stay in it, so
@@ -93,7 +94,7 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
         const char *whole = next_line(s, &text, &line);
         struct slice rest = slice_str(whole);
         struct slice key = text_trim(slice_cut(&rest, '='));
-        const char *value = settings_copy(s, text_trim(rest));
+        const char *value = text_copy_slice(s->mem, text_trim(rest));
         if (strncmp(whole, "--", 2) == 0 && whole[2] != '-') {
             buf_printf(&s->notes,
                        "%s:%zu: this flag is left out: the line before it does not end with \\\n",

@@ -2,6 +2,7 @@
 #include "impl.h"
 
 #include "base/encoding.h"
+#include "base/text.h"
 #include "server/flags.h"
 
 #define NO_BREAK_SPACE "\xC2\xA0"
@@ -16,11 +17,6 @@ void settings_init(struct settings *s, struct mem *mem)
     *s = (struct settings){.mem = mem, .notes = {.mem = mem}};
 }
 
-const char *settings_copy(struct settings *s, struct slice text)
-{
-    return mem_strdup(s->mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
-}
-
 void settings_push(struct settings *s, struct setting_list *list, struct setting item)
 {
     item.path = s->path;
@@ -32,8 +28,9 @@ void settings_push(struct settings *s, struct setting_list *list, struct setting
 void settings_flag(struct settings *s, const char *word, size_t line, enum setting_source source)
 {
     struct slice value = slice_str(word + strspn(word, "-"));
-    const char *name = settings_copy(s, text_trim(slice_cut(&value, '=')));
-    const char *text = strchr(word, '=') != NULL ? settings_copy(s, text_trim(value)) : "true";
+    const char *name = text_copy_slice(s->mem, text_trim(slice_cut(&value, '=')));
+    const char *text =
+        strchr(word, '=') != NULL ? text_copy_slice(s->mem, text_trim(value)) : "true";
     settings_push(s, &s->list, (struct setting){name, text, NULL, line, source});
 }
 
@@ -84,10 +81,9 @@ const char *settings_value(const struct settings *s, const char *name)
 static void take_key(void *data, const char *name, const char *value, size_t line)
 {
     struct settings *s = data;
-    value = value != NULL ? settings_copy(s, slice_str(value)) : NULL;
-    settings_push(
-        s, &s->list,
-        (struct setting){settings_copy(s, slice_str(name)), value, NULL, line, SETTING_KEY});
+    value = value != NULL ? text_copy(s->mem, value) : NULL;
+    settings_push(s, &s->list,
+                  (struct setting){text_copy(s->mem, name), value, NULL, line, SETTING_KEY});
     if (settings_is_flag(name) && strcmp(name, "version") != 0) {
         s->form = "etcd's configuration file";
         s->has_config_file = true;

@@ -1,5 +1,6 @@
 /* The storage behind a directory of etcd. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "nodes.h"
 
 #define MOUNTS_MAX 64
@@ -29,9 +30,9 @@ static void add_mount(struct settings *s, struct slice target, enum volume_kind 
     }
     if (target.len > 0) {
         *ARRAY_PUSH(s->mem, s->mounts) = (struct volume){
-            .path = settings_copy(s, target),
+            .path = text_copy_slice(s->mem, target),
             .kind = kind,
-            .host_path = slice_starts_with(source, "/") ? settings_copy(s, source) : NULL};
+            .host_path = slice_starts_with(source, "/") ? text_copy_slice(s->mem, source) : NULL};
     }
 }
 
@@ -72,7 +73,7 @@ static void read_compose_mount(struct settings *s, struct document *d, const yam
         target = source;
         source = slice_str("");
     }
-    const yaml_node_t *named = node_get(d, volumes, settings_copy(s, source));
+    const yaml_node_t *named = node_get(d, volumes, text_copy_slice(s->mem, source));
     bool in_memory = strcmp(field(d, mount, "type"), "tmpfs") == 0 ||
                      strcmp(field(d, node_get(d, named, "driver_opts"), "type"), "tmpfs") == 0;
     add_mount(s, target, in_memory ? VOLUME_MEMORY : VOLUME_OTHER, source);
@@ -178,9 +179,8 @@ struct volume settings_volume(const struct settings *s, const char *flag)
         }
         volume.host_path = !s->in_container && volume.path[0] == '/' ? volume.path : NULL;
     } else if (mount->host_path != NULL) {
-        struct buf path = {.mem = s->mem};
-        buf_printf(&path, "%s%s", mount->host_path, volume.path + strlen(mount->path));
-        volume.host_path = buf_cstr(&path);
+        volume.host_path =
+            text_printf(s->mem, "%s%s", mount->host_path, volume.path + strlen(mount->path));
         volume.kind = kind_of_host_path(volume.host_path);
     } else {
         volume.kind = mount->kind;

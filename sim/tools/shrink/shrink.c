@@ -6,6 +6,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/journal.h"
 #include "runner/moments.h"
@@ -189,13 +190,10 @@ static void give_name(struct shrinking *sh)
 static void finish(struct shrinking *sh)
 {
     struct draft d;
-    struct buf name;
     draft_init(&d, &sh->best);
-    buf_init(&name, d.mem);
     const struct origin *from = &sh->best.s->from;
-    buf_printf(&name, "%s-%llu", from->scenario != NULL ? from->scenario : d.s.name,
-               (unsigned long long)sh->first_seed);
-    d.s.name = buf_cstr(&name);
+    d.s.name = text_printf(d.mem, "%s-%llu", from->scenario != NULL ? from->scenario : d.s.name,
+                           (unsigned long long)sh->first_seed);
     d.s.about = sh->about;
     d.s.settle = true;
     d.s.until_ns = (d.s.until_ns / SEC_NS + 2) * SEC_NS;
@@ -410,7 +408,7 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
         failure = sum.further[0];
     }
     shrink->verdict = sum.match.bug != NULL ? failure.rule->verdict : sum.verdict;
-    shrink->fails = mem_strdup(shrink->mem, failure.fingerprint, strlen(failure.fingerprint));
+    shrink->fails = text_copy(shrink->mem, failure.fingerprint);
     shrink->bug = failure.match.bug;
     shrink->has_unfinished_step = sum.has_unfinished_step;
     sh->idle = run_is_idle(run);

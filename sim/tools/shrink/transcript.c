@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "fields.h"
 #include "impl.h"
 #include "journal/call_fields.h"
@@ -71,11 +72,6 @@ static bool is_replaced(const struct scenario *s, const struct call_client *clie
     return false;
 }
 
-static const char *copy_of(struct mem *mem, const char *text)
-{
-    return mem_strdup(mem, text, strlen(text));
-}
-
 static const char *text_of(struct mem *mem, ProtobufCMessage *message)
 {
     struct buf out = {.mem = mem};
@@ -86,11 +82,9 @@ static const char *text_of(struct mem *mem, ProtobufCMessage *message)
 
 static const char *user_of(struct transcript *t, const struct call_route *route)
 {
-    struct buf out = {.mem = t->mem};
     Etcdserverpb__AuthenticateRequest *login =
         call_request(&t->journal->calls.calls.items[route->login], t->mem);
-    buf_printf(&out, "%s:%s", login->name, login->password);
-    return buf_cstr(&out);
+    return text_printf(t->mem, "%s:%s", login->name, login->password);
 }
 
 static struct event *add_event(struct transcript *t, struct request *r, struct call_item item,
@@ -145,7 +139,7 @@ static void add_request(struct transcript *t, struct request *r)
         .method = script_method_name(method),
         .streams = method < SCRIPT_STREAMS,
         .window = LOAD_WINDOW,
-        .via = member != SIZE_MAX ? copy_of(t->mem, t->journal->s->members[member].name) : NULL,
+        .via = member != SIZE_MAX ? text_copy(t->mem, t->journal->s->members[member].name) : NULL,
         .user = r->sent->route->login != CALL_NONE ? user_of(t, r->sent->route) : NULL,
         .needs_leader = first->needs_leader,
         .seen.end_ns = ended ? journal_time(t->journal, last->end_ns) : INT64_MAX};
@@ -249,10 +243,9 @@ static const char *rename_ids(struct transcript *t, const struct event *e)
     if (last->method == METHOD_LEASE_GRANT && last->end == CALL_END_OK &&
         strstr(text, "ID: ") == NULL) {
         const Etcdserverpb__LeaseGrantResponse *grant = call_response(last, t->mem);
-        struct buf out = {.mem = t->mem};
-        buf_printf(&out, "%.*s%sID: %lld}", (int)strlen(text) - 1, text, text[1] != '}' ? ", " : "",
-                   lease_number(t, grant != NULL ? grant->id : 0));
-        text = buf_cstr(&out);
+        text =
+            text_printf(t->mem, "%.*s%sID: %lld}", (int)strlen(text) - 1, text,
+                        text[1] != '}' ? ", " : "", lease_number(t, grant != NULL ? grant->id : 0));
     }
     return text;
 }

@@ -4,6 +4,7 @@
 
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "support/broken_etcd.h"
 
 #define IDLE HEAD "members: [n1]\naudit: full\ntimeline: [{ctl: get a}]\n"
@@ -34,8 +35,8 @@ static void test_ordinary_names_the_rpc_whose_handler_hangs(void **state)
         run_broken(&f, text, handlers[i], FUNCTION_HANGS);
         BROKEN(RULE_AUDIT_RESPONDS);
         const char *goroutine =
-            journal_text(f.run->journal, "receiving from a channel in the RPC %s: ", rpc);
-        assert_failure(&f, journal_text(f.run->journal, "audit/responds/%s", rpc), goroutine);
+            text_printf(f.run->journal->mem, "receiving from a channel in the RPC %s: ", rpc);
+        assert_failure(&f, text_printf(f.run->journal->mem, "audit/responds/%s", rpc), goroutine);
         assert_told(&f, "goroutines of n1 at ");
         teardown(&f);
     }

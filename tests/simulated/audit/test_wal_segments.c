@@ -1,5 +1,6 @@
 /* `wal-segment-bytes` sets the size of the WAL segments of a simulated etcd. */
 #define _DEFAULT_SOURCE
+#include "base/text.h"
 #include "on_etcd.h"
 
 #define WRITES(flags)                                       \
@@ -16,7 +17,7 @@ static bool rolls_over(const char *text, const char *words)
     assert_non_null(strstr(not_done_lines(f.run->journal), words));
     struct slice log = task_output(f.run->timeline->members[0].node, ENV_STDERR);
     bool has_new_segment =
-        strstr(journal_copy(f.run->journal, log), "created a new WAL segment") != NULL;
+        strstr(text_copy_slice(f.run->journal->mem, log), "created a new WAL segment") != NULL;
     teardown(&f);
     return has_new_segment;
 }

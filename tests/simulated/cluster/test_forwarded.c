@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "client/client.h"
 #include "ctl/ctl.h"
 #include "pb/rpc.pb-c.h"
@@ -233,12 +234,7 @@ static bool is_captured(const char *text)
         "etcdserver: request timed out, possibly due to connection lost",
         "rpc error: code = Unknown desc = context deadline exceeded",
     };
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-        if (strcmp(text, texts[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_among(text, texts, sizeof(texts) / sizeof(texts[0]));
 }
 
 static void read_all(struct sim_cluster *cluster, size_t at)

@@ -7,6 +7,7 @@
 #include "base/fmt.h"
 #include "base/list.h"
 #include "base/probe.h"
+#include "base/text.h"
 #include "toy.h"
 
 #define READ_MAX 65536
@@ -366,7 +367,7 @@ static void start(struct env *env)
     list_init(&server->guests);
     buf_init(&server->batch, env->mem);
     buf_init(&server->next, env->mem);
-    server->dir = mem_strdup(env->mem, env->args[1], strlen(env->args[1]));
+    server->dir = text_copy(env->mem, env->args[1]);
     size_t len = strlen(server->dir) + 5;
     server->path = mem_alloc(env->mem, len);
     fmt(server->path, len, "%s/log", server->dir);

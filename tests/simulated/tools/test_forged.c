@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "client/event.h"
 #include "journal/etcdctl.h"
 #include "journal/rule_results.h"
@@ -102,13 +103,14 @@ static void fail_call(struct forgery *g, const char *error)
 static void watch(struct forgery *g, int start, int now, int event)
 {
     open_call(g, &client_watch,
-              journal_text(g->journal, "{\"create_request\":{\"start_revision\":%d}}", start));
-    receive(g, journal_text(g->journal, "{\"header\":{\"revision\":%d},\"created\":true}", now));
+              text_printf(g->journal->mem, "{\"create_request\":{\"start_revision\":%d}}", start));
+    receive(g,
+            text_printf(g->journal->mem, "{\"header\":{\"revision\":%d},\"created\":true}", now));
     if (event != 0) {
-        receive(g, journal_text(g->journal,
-                                "{\"header\":{\"revision\":4},\"events\":[{\"kv\":{\"key\":"
-                                "\"YQ==\",\"mod_revision\":%d}}]}",
-                                event));
+        receive(g, text_printf(g->journal->mem,
+                               "{\"header\":{\"revision\":4},\"events\":[{\"kv\":{\"key\":"
+                               "\"YQ==\",\"mod_revision\":%d}}]}",
+                               event));
     }
     fail_call(g, "connection lost");
 }
@@ -442,8 +444,8 @@ static void test_a_token_is_dropped_once_authentication_is_off(void **state)
 static void read_serializably(struct forgery *g, int member, int revision)
 {
     open_call(g, &client_range, "{\"key\":\"YQ==\",\"serializable\":true}");
-    respond(g, journal_text(g->journal, "{\"header\":{\"member_id\":%d,\"revision\":%d}}", member,
-                            revision));
+    respond(g, text_printf(g->journal->mem, "{\"header\":{\"member_id\":%d,\"revision\":%d}}",
+                           member, revision));
 }
 
 static void test_a_proxy_does_not_serve_what_it_has_overwritten(void **state)

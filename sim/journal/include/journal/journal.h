@@ -282,11 +282,8 @@ static inline bool journal_clients_have_tls(const struct journal *journal)
 }
 
 /* journal.c */
-/* journal_text formats a text, journal_copy copies one. The result lives as long as the run. */
-const char *journal_text(struct journal *journal, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-const char *journal_copy(struct journal *journal, struct slice text);
-/* Like journal_copy, but equal texts share one copy. Saves memory for texts that occur often. */
+/* Returns a copy that lives as long as the run. Equal texts share one copy, which saves memory for
+ * texts that occur often. */
 const char *journal_shared(struct journal *journal, struct slice text);
 /* Converts a point of the scenario's timeline, such as "2s after step x", to engine time. Returns
  * NEVER_NS if the step on which it depends has not finished. */

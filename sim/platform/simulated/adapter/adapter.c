@@ -1,4 +1,5 @@
 /* The servers of a store, and their hosts. */
+#include "base/text.h"
 #include "impl.h"
 
 struct adapter *adapter_new(const struct adapter_options *options)
@@ -22,7 +23,7 @@ const char *adapter_host(const struct adapter *adapter, member_id_t id)
 
 member_id_t adapter_add_host(struct adapter *adapter, struct slice host)
 {
-    char *text = mem_strdup(adapter->mem, (const char *)host.ptr, host.len);
+    char *text = text_copy_slice(adapter->mem, host);
     member_id_t id = driver_member_id(text);
     if (adapter_host(adapter, id) == NULL) {
         *ARRAY_PUSH(adapter->mem, adapter->hosts) = text;

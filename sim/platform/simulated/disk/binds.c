@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 
 static const char *relative(const char *path)
@@ -60,8 +61,8 @@ bool disk_bind(struct disk *disk, const struct volume_mount *mount, const char *
     (void)disk_take_over(disk, path, inode->is_directory, NULL, &point);
     inode_hold(inode);
     path = relative(path);
-    *ARRAY_PUSH(disk->mem, disk->binds) = (struct disk_bind){
-        mem_strdup(disk->mem, path, strlen(path)), mount->volume, mount->is_read_only, inode};
+    *ARRAY_PUSH(disk->mem, disk->binds) =
+        (struct disk_bind){text_copy(disk->mem, path), mount->volume, mount->is_read_only, inode};
     return true;
 }
 

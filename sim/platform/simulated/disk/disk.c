@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "impl.h"
 
 struct disk *disk_new(struct engine *engine, uint32_t machine, const struct disk_options *options)
@@ -169,9 +170,9 @@ struct disk_req *disk_request(struct disk *disk, enum disk_op op, uint32_t node)
 
 void disk_path(struct disk_req *req, const char *path, const char *path_to)
 {
-    req->path = mem_strdup(req->disk->mem, path, strlen(path));
+    req->path = text_copy(req->disk->mem, path);
     if (path_to != NULL) {
-        req->path_to = mem_strdup(req->disk->mem, path_to, strlen(path_to));
+        req->path_to = text_copy(req->disk->mem, path_to);
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 static void keep_copies(struct disk *disk, struct fault *fault)
@@ -47,7 +48,7 @@ uint32_t disk_fault_add(struct disk *disk, const struct disk_fault *what)
     fault->what = *what;
     fault->refusals_before = disk->counts.refused;
     if (what->file != NULL) {
-        fault->what.file = mem_strdup(disk->mem, what->file, strlen(what->file));
+        fault->what.file = text_copy(disk->mem, what->file);
     }
     list_push_back(&disk->faults, &fault->link);
     if (what->kind == DISK_FAULT_STALE) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "impl.h"
 
 struct image_node {
@@ -29,13 +30,13 @@ struct disk_image {
 static struct image_node *save_node(struct mem *mem, const char *name, const struct inode *inode)
 {
     struct image_node *node = mem_zalloc(mem, 1, sizeof(*node));
-    node->name = mem_strdup(mem, name, strlen(name));
+    node->name = text_copy(mem, name);
     if (inode == NULL) {
         node->is_removed = true;
         return node;
     }
     if (inode->origin != NULL) {
-        node->origin = mem_strdup(mem, inode->origin, strlen(inode->origin));
+        node->origin = text_copy(mem, inode->origin);
     }
     node->is_directory = inode->is_directory;
     node->attributes = inode->attributes;

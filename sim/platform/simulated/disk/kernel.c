@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "env/env.h"
 #include "impl.h"
 
@@ -90,7 +91,7 @@ struct disk_handle *disk_handle_new(const struct disk_status *file, uint32_t nod
     handle->node = node;
     handle->errors_seen = file->inode->errors - file->inode->is_error_unseen;
     handle->flags = ENV_OPEN_READ | ENV_OPEN_WRITE;
-    handle->path = mem_strdup(disk->mem, path, strlen(path));
+    handle->path = text_copy(disk->mem, path);
     list_push_back(&disk->handles, &handle->link);
     return handle;
 }
@@ -104,7 +105,7 @@ void disk_handle_rename(struct disk_handle *handle, const char *path)
 {
     struct mem *mem = handle->inode->disk->mem;
     mem_free(mem, handle->path);
-    handle->path = mem_strdup(mem, path, strlen(path));
+    handle->path = text_copy(mem, path);
 }
 
 void disk_handle_close(struct disk_handle *handle)

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* Files and directories (inodes), with reference counts. */
@@ -120,7 +121,7 @@ struct entry *names_entry(struct inode *dir, const char *name, bool create)
     memmove(dir->entries + at + 1, dir->entries + at,
             (dir->entry_count - at) * sizeof(struct entry *));
     struct entry *entry = mem_zalloc(mem, 1, sizeof(*entry));
-    entry->name = mem_strdup(mem, name, strlen(name));
+    entry->name = text_copy(mem, name);
     dir->entries[at] = entry;
     dir->entry_count++;
     return entry;

@@ -5,12 +5,13 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "impl.h"
 
 void inode_set_origin(struct inode *inode, const char *origin)
 {
     mem_free(inode->disk->mem, inode->origin);
-    inode->origin = origin != NULL ? mem_strdup(inode->disk->mem, origin, strlen(origin)) : NULL;
+    inode->origin = origin != NULL ? text_copy(inode->disk->mem, origin) : NULL;
 }
 
 const char *disk_find_nearest(const struct disk *disk, const char *path, struct disk_status *status)

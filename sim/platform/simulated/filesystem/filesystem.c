@@ -6,6 +6,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* A call that waits for another one is tried again after times that double between these. */
@@ -117,7 +118,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     fs->mem = options->mem;
     fs->disk = options->disk;
     const char *first_dir = is_application(fs) && !has_root(fs) ? USER_FOLDER : "/";
-    fs->first_dir = mem_strdup(fs->mem, first_dir, strlen(first_dir));
+    fs->first_dir = text_copy(fs->mem, first_dir);
     list_init(&fs->calls);
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
@@ -190,7 +191,7 @@ struct open_file *open_file_add(struct filesystem *fs, const char *path, int fla
     *file = (struct open_file){.number = (uint32_t)at + 1,
                                .references = 1,
                                .flags = flags,
-                               .path = mem_strdup(fs->mem, path, strlen(path)),
+                               .path = text_copy(fs->mem, path),
                                .object = *object,
                                .listing = {.mem = fs->mem},
                                .fd = -1,

@@ -7,6 +7,7 @@
 
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define NOTED_MAX 64 /* a further file replaces the one that was looked for longest ago */
@@ -155,8 +156,8 @@ void hidden_files_note(struct filesystem *fs, const char *path)
         forget(noted, 0);
     }
     struct hidden_file *file = ARRAY_PUSH(noted->mem, noted->list);
-    file->seen = mem_strdup(noted->mem, path, strlen(path));
-    file->real = mem_strdup(noted->mem, real, strlen(real));
+    file->seen = text_copy(noted->mem, path);
+    file->real = text_copy(noted->mem, real);
     file->home_len = home_len;
     note_lack(fs, LACK_HIDDEN_FILE, path, 0);
 }
@@ -190,12 +191,12 @@ void hidden_files_note_call(const struct call *call, int64_t result)
 void user_files_provide(struct user_files *files, struct text_list paths)
 {
     for (size_t i = 0; i < paths.count; i++) {
-        const char *own = mem_strdup(files->mem, paths.items[i], strlen(paths.items[i]));
+        const char *own = text_copy(files->mem, paths.items[i]);
         char real[PATH_MAX];
         *ARRAY_PUSH(files->mem, files->shown) = own;
         if (realpath(own, real) != NULL && strcmp(real, own) != 0 &&
             strchr(real + 1, '/') != NULL) {
-            *ARRAY_PUSH(files->mem, files->shown) = mem_strdup(files->mem, real, strlen(real));
+            *ARRAY_PUSH(files->mem, files->shown) = text_copy(files->mem, real);
         }
     }
 }

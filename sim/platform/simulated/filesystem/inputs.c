@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 static const char *const real_dirs[] = {"/lib", "/lib64", "/usr/lib", "/usr/lib64"};
@@ -113,7 +114,7 @@ static int find_real(struct filesystem *fs, const char *path, struct object *obj
         n++;
     }
     if (n == fs->real_paths.count) {
-        *ARRAY_PUSH(fs->mem, fs->real_paths) = mem_strdup(fs->mem, real, strlen(real));
+        *ARRAY_PUSH(fs->mem, fs->real_paths) = text_copy(fs->mem, real);
     }
     *object = (struct object){.source = SOURCE_REAL,
                               .type = status.st_mode & S_IFMT,

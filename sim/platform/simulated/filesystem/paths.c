@@ -3,6 +3,7 @@
 #include <linux/openat2.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "impl.h"
 
 #define LINKS_MAX 40
@@ -263,7 +264,7 @@ static const char *private_root_for(struct filesystem *fs, struct slice name)
         return NULL;
     }
     struct object object;
-    char *path = mem_strdup(fs->mem, (const char *)name.ptr, name.len);
+    char *path = text_copy_slice(fs->mem, name);
     const bool is_library = !is_application(fs) && *path == '/' &&
                             path_find(fs, path, &object) == 0 && object.source == SOURCE_REAL &&
                             object.type == S_IFREG;
@@ -355,7 +356,7 @@ static bool move(struct mem *mem, char **path, const char *from, const char *to)
     struct buf moved = {.mem = mem};
     buf_printf(&moved, "%s%s", to, *path + strlen(from));
     mem_free(mem, *path);
-    *path = mem_strdup(mem, (const char *)moved.ptr, moved.len);
+    *path = text_copy_slice(mem, buf_slice(&moved));
     buf_fini(&moved);
     return true;
 }

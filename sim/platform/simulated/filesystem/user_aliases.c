@@ -4,6 +4,7 @@
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define LEVELS 3 /* of USER_PARENTS in USER_FOLDER */
@@ -20,7 +21,7 @@ static int parent_len(const char *path, size_t level)
 
 static void add_parent_path(struct user_files *files, size_t level, const char *path)
 {
-    const char *seen = mem_strdup(files->mem, path, strlen(path));
+    const char *seen = text_copy(files->mem, path);
     *ARRAY_PUSH(files->mem, files->parent_paths) = (struct parent_path){seen, level};
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* The header of a compiled module (PEP 552). */
@@ -165,8 +166,7 @@ static int find_program(struct filesystem *fs, int64_t dir, const char *name, bo
     if (err == 0 && object.user_file != NULL) {
         bool has_moved = name[0] != '\0' && strcmp(object.user_file->seen, path) != 0;
         object.user_file = user_file_spelled(fs->options.user_files, object.user_file, spelled);
-        program->name =
-            has_moved ? mem_strdup(fs->mem, path, strlen(path)) : object.user_file->name;
+        program->name = has_moved ? text_copy(fs->mem, path) : object.user_file->name;
     }
     mem_free(fs->mem, path);
     mem_free(fs->mem, spelled);

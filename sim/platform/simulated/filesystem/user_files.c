@@ -7,6 +7,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define NO_DIRECTORY "/none" /* takes a place in PATH, so that each search makes as many calls */
@@ -38,11 +39,6 @@ static void cut_last_name(char *path)
     *(slash != NULL ? slash : path) = '\0';
 }
 
-static const char *copy(struct user_files *files, const char *text)
-{
-    return mem_strdup(files->mem, text, strlen(text));
-}
-
 /* Shows a real file in a hidden directory, with the directory that holds it. If that is a `bin`,
  * the whole installation is shown. */
 static void show(struct user_files *files, const char *real)
@@ -65,7 +61,7 @@ static void show(struct user_files *files, const char *real)
         }
     }
     if (strchr(path + 1, '/') != NULL) {
-        *ARRAY_PUSH(files->mem, files->shown) = copy(files, path);
+        *ARRAY_PUSH(files->mem, files->shown) = text_copy(files->mem, path);
     }
 }
 
@@ -94,10 +90,10 @@ static const char *seen_name(struct user_files *files, const char *real)
     char name[PATH_MAX];
     if (files->folder[0] != '\0' && path_is_within(real, files->folder)) {
         fmt(name, sizeof(name), "%s%s", USER_FOLDER, real + strlen(files->folder));
-        return copy(files, name);
+        return text_copy(files->mem, name);
     }
     show(files, real);
-    return copy(files, real);
+    return text_copy(files->mem, real);
 }
 
 /* PATH ------------------------------------------------------------------------------------------*/
@@ -121,14 +117,14 @@ static void read_search_path(struct user_files *files, const char *value)
             environment = seen_name(files, dir);
         }
         if (!has_name(dir, "shims")) {
-            *ARRAY_PUSH(files->mem, files->searched) = copy(files, dir);
+            *ARRAY_PUSH(files->mem, files->searched) = text_copy(files->mem, dir);
         } else {
             buf_printf(&shims, "%s%s", shims.len > 0 ? ":" : "", seen_name(files, dir));
         }
     }
     fmt(text, sizeof(text), "%s:%s:%s", environment != NULL ? environment : NO_DIRECTORY,
         shims.len > 0 ? buf_cstr(&shims) : NO_DIRECTORY, USER_PROGRAMS);
-    files->search_path = copy(files, text);
+    files->search_path = text_copy(files->mem, text);
 }
 
 const char *user_files_search_path(const struct user_files *files)
@@ -178,8 +174,10 @@ struct user_files *user_files_new(void)
     const char *home = getenv("HOME");
     files->pool = pool;
     bool has_folder = getcwd(folder, sizeof(folder)) != NULL;
-    files->folder = copy(files, !has_folder ? NO_DIRECTORY : folder[1] != '\0' ? folder : "");
-    files->home = copy(files, home != NULL ? home : NO_DIRECTORY);
+    files->folder = text_copy(files->mem, !has_folder         ? NO_DIRECTORY
+                                          : folder[1] != '\0' ? folder
+                                                              : "");
+    files->home = text_copy(files->mem, home != NULL ? home : NO_DIRECTORY);
     read_search_path(files, search_path != NULL ? search_path : "/usr/local/bin:/usr/bin:/bin");
     aliases_start(files);
     show(files, "/etc/protocols");
@@ -249,7 +247,7 @@ static const char *target_of(struct user_files *files, const struct user_file *l
     for (struct slice rest = slice_str(text); rest.len > 0;) {
         depth -= slice_eq_str(slice_cut(&rest, '/'), "..");
     }
-    return depth >= 0 ? copy(files, text) : link->name;
+    return depth >= 0 ? text_copy(files->mem, text) : link->name;
 }
 
 /* A link whose target does not exist, or is a file such as /dev/stdout, keeps its text. */
@@ -257,7 +255,7 @@ static void examine_loose_link(struct user_files *files, struct user_file *file,
 {
     char text[PATH_MAX] = "";
     if (is_users_own(file) && readlink(path, text, sizeof(text) - 1) > 0) {
-        file->real = copy(files, path);
+        file->real = text_copy(files->mem, path);
         file->name = file->seen;
         file->type = S_IFLNK;
         file->target = seen_name(files, text);
@@ -284,7 +282,7 @@ static void examine(struct user_files *files, struct user_file *file)
         return;
     }
     bool is_program = path_is_within(file->seen, USER_PROGRAMS) && S_ISREG(status.st_mode);
-    file->real = copy(files, real);
+    file->real = text_copy(files->mem, real);
     bool is_folder = strcmp(real, files->folder) == 0 && strcmp(file->seen, USER_PROGRAMS) != 0;
     bool keeps_name = strcmp(path, real) == 0 && !is_program && !is_folder;
     file->name = keeps_name ? file->seen : seen_name(files, real);
@@ -306,7 +304,7 @@ struct user_file *user_file_at(struct user_files *files, const char *seen)
     }
     if (file == NULL) {
         file = mem_zalloc(files->mem, 1, sizeof(*file));
-        file->seen = copy(files, seen);
+        file->seen = text_copy(files->mem, seen);
         map_put(&files->known, key, file);
         (files->root != NULL ? root_examine : examine)(files, file);
     }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define ROOT_SEARCH_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -21,7 +22,7 @@ struct user_files *user_files_of_root(struct user_files *files, const char *root
         }
     }
     files->next = user_files_empty(files->mem);
-    files->next->root = mem_strdup(files->mem, real, strlen(real));
+    files->next->root = text_copy(files->mem, real);
     files->next->root_number = files->root_number + 1;
     files->next->search_path = ROOT_SEARCH_PATH;
     return files->next;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "impl.h"
 
 struct completion {
@@ -25,7 +26,7 @@ static void copy_names(struct process *process, struct env_disk_req *handle,
     struct mem *mem = process->env.mem;
     handle->names = mem_alloc(mem, (req->count + 1) * sizeof(char *));
     for (size_t i = 0; i < req->count; i++) {
-        handle->names[i] = mem_strdup(mem, req->names[i], strlen(req->names[i]));
+        handle->names[i] = text_copy(mem, req->names[i]);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/macros.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 static uint64_t name_hash(const char *name)
@@ -19,7 +20,7 @@ struct node *node_new(struct host *host, const char *name)
     ASSERT(node_find(world, name) == NULL);
     struct node *node = mem_zalloc(world->mem, 1, sizeof(*node));
     node->host = host;
-    node->name = mem_strdup(world->mem, name, strlen(name));
+    node->name = text_copy(world->mem, name);
     buf_init(&node->output[ENV_STDOUT], world->mem);
     buf_init(&node->output[ENV_STDERR], world->mem);
     ARRAY_ROOM(world->mem, world->nodes, world->node_count, world->node_cap);
@@ -93,7 +94,7 @@ static void copy_console(struct process *process, const struct node_start *start
     struct mem *mem = process->world->mem;
     process->args = mem_zalloc(mem, start->arg_count + 1, sizeof(char *));
     for (size_t i = 0; i < start->arg_count; i++) {
-        process->args[i] = mem_strdup(mem, start->args[i], strlen(start->args[i]));
+        process->args[i] = text_copy(mem, start->args[i]);
     }
     size_t text = 0;
     for (size_t i = 0; i < start->var_count; i++) {
@@ -115,7 +116,7 @@ static void copy_console(struct process *process, const struct node_start *start
     process->env.var_count = start->var_count;
     process->input_len = start->input.len;
     if (start->input.len > 0) {
-        process->input_bytes = mem_strdup(mem, (const char *)start->input.ptr, start->input.len);
+        process->input_bytes = text_copy_slice(mem, start->input);
     }
 }
 
@@ -166,8 +167,7 @@ static struct process *process_new(struct node *node, const struct node_start *s
     process->crash_call = start->crash_call != 0 ? start->crash_call : UINT64_MAX;
     process->probes_left = start->crash_probe;
     if (start->crash_probe_name != NULL) {
-        process->probe_name =
-            mem_strdup(world->mem, start->crash_probe_name, strlen(start->crash_probe_name));
+        process->probe_name = text_copy(world->mem, start->crash_probe_name);
     }
     heap_init(&process->timers, world->mem);
     list_init(&process->channels);
@@ -275,7 +275,7 @@ void node_crash_at_probe(struct node *node, const char *name, uint64_t n)
     if (process != NULL) {
         struct mem *mem = process->world->mem;
         mem_free(mem, process->probe_name);
-        process->probe_name = mem_strdup(mem, name, strlen(name));
+        process->probe_name = text_copy(mem, name);
         process->probes_left = n;
     }
 }

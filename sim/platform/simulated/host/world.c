@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* Number of freed bytes that the C library keeps for later worlds. If it returned them to the
@@ -151,8 +152,8 @@ int host_new(struct world *world, const char *name, const char *address, struct 
     }
     struct host *host = mem_zalloc(world->mem, 1, sizeof(*host));
     host->world = world;
-    host->name = mem_strdup(world->mem, name, strlen(name));
-    host->address = mem_strdup(world->mem, address, strlen(address));
+    host->name = text_copy(world->mem, name);
+    host->address = text_copy(world->mem, address);
     host->machine = net_machine_add(world->net);
     host->on = true;
     host->cpu = (struct cpu){world->options.cpu_turns, world->options.cpu_busy_max_ns};

@@ -3,6 +3,7 @@
  * keeps for tests. */
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 #include "net/translation.h"
 
@@ -37,8 +38,7 @@ uint32_t address_number(struct native *native, const char *name)
         i++;
     }
     if (i == native->names.count) {
-        *ARRAY_PUSH(native->env->mem, native->names) =
-            mem_strdup(native->env->mem, name, strlen(name));
+        *ARRAY_PUSH(native->env->mem, native->names) = text_copy(native->env->mem, name);
     }
     return MADE_UP_FIRST + (uint32_t)i;
 }

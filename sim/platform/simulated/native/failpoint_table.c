@@ -1,5 +1,6 @@
 #include "failpoint_table.h"
 
+#include "base/text.h"
 #include "symbols/go_code.h"
 
 /* Most of a program with more patches than this is libraries that never run. */
@@ -85,7 +86,7 @@ struct failpoint_table *failpoint_table_of(struct failpoints *all, const char *p
     const struct go_code *code = go_code_of(path);
     struct failpoint_table *table = mem_zalloc(all->mem, 1, sizeof(*table));
     size_t size = (code->count + 1) * sizeof(table->first_counters[0]);
-    table->path = mem_strdup(all->mem, path, strlen(path));
+    table->path = text_copy(all->mem, path);
     table->code = code;
     table->first_counters = memset(mem_alloc(all->mem, size), 0xff, size);
     add_files(all->mem, table);

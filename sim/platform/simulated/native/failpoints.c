@@ -4,6 +4,7 @@
 #include <fcntl.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "base/turn.h"
 #include "failpoint_table.h"
 #include "stub/files.h"
@@ -278,8 +279,7 @@ static struct failpoint_trap *trap_at_file(struct node_traps *own, const struct 
         struct failpoint_trap *trap = container_of(it, struct failpoint_trap, link);
         if (counts(own, trap, use) && ++trap->passes >= trap->at.nth && due == NULL) {
             struct mem *mem = own->native->program->mem;
-            trap->found = (struct failpoint){.op = use->op,
-                                             .file = mem_strdup(mem, use->path, strlen(use->path))};
+            trap->found = (struct failpoint){.op = use->op, .file = text_copy(mem, use->path)};
             due = trap;
         }
     }

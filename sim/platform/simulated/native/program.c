@@ -8,6 +8,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 #include "isa/isa.h"
 #include "native/processes.h"
@@ -240,8 +241,7 @@ void program_note_input(struct native_program *program, struct slice path)
         }
     }
     ARRAY_ROOM(program->mem, program->inputs, program->input_count, program->input_cap);
-    program->inputs[program->input_count++] =
-        mem_strdup(program->mem, (const char *)path.ptr, path.len);
+    program->inputs[program->input_count++] = text_copy_slice(program->mem, path);
 }
 
 size_t native_program_inputs(const struct native_program *program, const char *const **paths)

@@ -31,7 +31,7 @@ static void add_to_list(const struct native_program *program, enum stub_refusal_
     struct buf shown = {.mem = program->mem};
     text_printable(&shown, slice_str(name));
     if (!is_listed(buf_slice(list), buf_cstr(&shown)) && !is_listed(buf_slice(list), MORE)) {
-        buf_printf(list, "%s%s", list->len > 0 ? ", " : "",
+        buf_printf(list, "%s%s", text_comma(list->len),
                    list->len < LIST_BYTES ? buf_cstr(&shown) : MORE);
     }
     buf_fini(&shown);

@@ -3,6 +3,7 @@
 #include <linux/capability.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "base/turn.h"
 #include "fault/container_setup.h"
 #include "impl.h"
@@ -164,7 +165,7 @@ void native_set_root(struct node *node, const char *root, const char *directory)
 void native_set_directory(struct node *node, const char *directory)
 {
     struct native *native = node_attached(node);
-    native->directory = mem_strdup(native->env->mem, directory, strlen(directory));
+    native->directory = text_copy(native->env->mem, directory);
 }
 
 void native_keep_input_open(struct node *node)

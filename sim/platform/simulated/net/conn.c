@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define SYN_ACK_RETRIES 5 /* net.ipv4.tcp_synack_retries */
@@ -288,7 +289,7 @@ int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *nam
     listener->node = node;
     listener->port = port;
     listener->links = links;
-    listener->name = mem_strdup(net->mem, name, strlen(name));
+    listener->name = text_copy(net->mem, name);
     listener->events = events;
     listener->owner = owner;
     list_init(&listener->waiting);

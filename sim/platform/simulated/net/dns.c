@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 
 struct dns_record {
@@ -68,7 +69,7 @@ static struct dns_record *renew(struct net *net, const char *name)
     struct dns_record *record = find_exactly(net, name);
     if (record == NULL) {
         record = mem_zalloc(net->mem, 1, sizeof(*record));
-        record->name = mem_strdup(net->mem, name, strlen(name));
+        record->name = text_copy(net->mem, name);
         list_push_back(&net->dns, &record->link);
     }
     mem_free(net->mem, record->address);
@@ -83,7 +84,7 @@ void net_dns_host(struct net *net, const char *name, const char *address)
 {
     struct dns_record *record = renew(net, name);
     if (address != NULL) {
-        record->address = mem_strdup(net->mem, address, strlen(address));
+        record->address = text_copy(net->mem, address);
     }
 }
 

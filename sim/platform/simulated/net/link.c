@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 
 /* Faults of a single link: how each one affects a chunk or record. */
@@ -427,7 +428,7 @@ void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t t
                    const struct net_fault *what)
 {
     struct fault *fault = mem_zalloc(net->mem, 1, sizeof(*fault));
-    fault->label = mem_strdup(net->mem, label, strlen(label));
+    fault->label = text_copy(net->mem, label);
     fault->from = from;
     fault->to = to;
     fault->what = *what;

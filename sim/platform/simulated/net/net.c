@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "impl.h"
 
 struct net *net_new(struct engine *engine, const struct net_options *options)
@@ -127,7 +128,7 @@ int net_name_add(struct net *net, uint32_t machine, const char *text)
     struct name *name = mem_zalloc(net->mem, 1, sizeof(*name));
     name->hash = hash64(text, strlen(text), 0);
     name->machine = machine;
-    name->text = mem_strdup(net->mem, text, strlen(text));
+    name->text = text_copy(net->mem, text);
     list_push_back(&net->names, &name->link);
     return 0;
 }

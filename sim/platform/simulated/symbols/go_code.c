@@ -1,5 +1,6 @@
 /* Finds the spots of each function by the patterns that Go's compiler writes. */
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define LOCKERS 8
@@ -134,7 +135,7 @@ static void add_functions(struct scan *s, const struct symbols *symbols, struct 
         size_t size = s->spots.count * sizeof(struct go_spot);
         go_name_shorten(f->name, name);
         found[code->count++] = (struct go_function){
-            mem_strdup(s->mem, name, strlen(name)),
+            text_copy(s->mem, name),
             is_etcd ? go_name_is_own(f->name) : go_name_is_of_user(f->name, module), locks,
             (uint32_t)s->spots.count, memcpy(mem_alloc(s->mem, size), s->spots.items, size)};
     }

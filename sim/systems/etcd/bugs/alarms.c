@@ -1,4 +1,5 @@
 /* The known bugs of etcd that concern alarms, corruption checks and the quota. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/call_parts.h"
 
@@ -44,11 +45,11 @@ static struct bug_match match_false_alarm(const struct bug *bug, struct journal 
         return NO_MATCH;
     }
     return etcd_match(journal, bug, first->member, first->from_ns,
-                      journal_text(journal,
-                                   "%s found different hashes at %s, during the compaction at "
-                                   "revision %llu, and at no time without a compaction",
-                                   first->name, etcd_seconds(journal, first->from_ns),
-                                   (unsigned long long)compaction->number));
+                      text_printf(journal->mem,
+                                  "%s found different hashes at %s, during the compaction at "
+                                  "revision %llu, and at no time without a compaction",
+                                  first->name, etcd_seconds(journal, first->from_ns),
+                                  (unsigned long long)compaction->number));
 }
 
 static struct bug_match match_other_cluster(const struct bug *bug, struct journal *journal,
@@ -74,11 +75,11 @@ static struct bug_match match_other_cluster(const struct bug *bug, struct journa
         if (old != NULL && epoch_of_machine(journal, m, check->from_ns) !=
                                epoch_of_machine(journal, check->member, check->from_ns)) {
             return etcd_match(journal, bug, check->member, check->from_ns,
-                              journal_text(journal,
-                                           "%s got a response for the follower %llx at %s, which "
-                                           "has never run, while %s ran in another cluster",
-                                           check->name, (unsigned long long)check->number,
-                                           etcd_seconds(journal, check->from_ns), old->name));
+                              text_printf(journal->mem,
+                                          "%s got a response for the follower %llx at %s, which "
+                                          "has never run, while %s ran in another cluster",
+                                          check->name, (unsigned long long)check->number,
+                                          etcd_seconds(journal, check->from_ns), old->name));
         }
     }
     return NO_MATCH;
@@ -148,8 +149,8 @@ static struct responses_split *lifted_for(const struct bug *bug, struct journal 
         bool fits =
             index == d->call && (alarms[i].raised == INCIDENT_CORRUPT || !only_deletes(call));
         if (loads != NULL && (fits || was_forbidden(all, d, i, loads, call))) {
-            const char *evidence = journal_text(
-                journal,
+            const char *evidence = text_printf(
+                journal->mem,
                 "%s applied a %s during the alarm %s of %s, after a change of the other alarm; %s "
                 "did not, and has loaded the alarms from its database",
                 name_of_member(journal, d->applied_by), call_method_name(call->method),
@@ -202,8 +203,8 @@ static struct responses_split *replayed_after_alarm(const struct bug *bug, struc
         last_ns(all, INCIDENT_NOSPACE_ENDS, d->applied_by, start_ns) < call->sent_ns) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal,
+    const char *evidence = text_printf(
+        journal->mem,
         "the %s of %s was refused during the alarm NOSPACE; %s applied the end of that alarm, "
         "restarted at %s, and has the write",
         call_method_name(call->method), call->route->client->name, alarm->name,
@@ -216,8 +217,8 @@ static struct bug_match match_nested(const struct bug *bug, struct journal *jour
 {
     return etcd_match(
         journal, bug, s->member, s->call->end_ns,
-        journal_text(
-            journal,
+        text_printf(
+            journal->mem,
             "without its nested transactions, the request costs %llu, which the quota permits",
             (unsigned long long)s->flat_cost));
 }

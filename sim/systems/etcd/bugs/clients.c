@@ -1,4 +1,5 @@
 /* The known bugs of etcd that concern the client library, etcdctl and the gRPC proxy. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/etcdctl.h"
 #include "scenario/target.h"
@@ -20,7 +21,7 @@ static struct bug_match in_proxy(const struct bug *bug, struct journal *journal,
                                  const struct symptom *s)
 {
     return bug_match_of(bug, journal->options.target->version,
-                        journal_text(journal, "%s: %s", s->failure->instance, bug->evidence));
+                        text_printf(journal->mem, "%s: %s", s->failure->instance, bug->evidence));
 }
 
 static bool is_proxied_watch_with_token(const struct call *call)

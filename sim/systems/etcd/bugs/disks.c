@@ -1,4 +1,5 @@
 /* The known bugs of etcd that concern disk errors and damaged data. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/exit_output.h"
 
@@ -189,8 +190,8 @@ static struct bug_match overwritten_tail(const struct bug *bug, struct journal *
     }
     return it == NULL ? NO_MATCH
                       : etcd_match(journal, bug, it->member, it->from_ns,
-                                   journal_text(journal, "on %s, at %s: %s", it->name,
-                                                etcd_seconds(journal, it->from_ns), bug->evidence));
+                                   text_printf(journal->mem, "on %s, at %s: %s", it->name,
+                                               etcd_seconds(journal, it->from_ns), bug->evidence));
 }
 
 /* True if an election was decided between the times. */
@@ -282,11 +283,11 @@ static struct bug_match trusted_cache(const struct bug *bug, struct journal *jou
         if (it->number > 0 ? has_trusted_pages(all, it) && follows_from_loss(journal, it, f)
                            : relies_on_failed_commit(all, it, f)) {
             return etcd_match(journal, bug, it->member, it->from_ns,
-                              journal_text(journal, "%s started at %s %s", it->name,
-                                           etcd_seconds(journal, it->from_ns),
-                                           it->number > 0
-                                               ? "without cached pages whose fsync had failed"
-                                               : "with pages whose fsync had failed"));
+                              text_printf(journal->mem, "%s started at %s %s", it->name,
+                                          etcd_seconds(journal, it->from_ns),
+                                          it->number > 0
+                                              ? "without cached pages whose fsync had failed"
+                                              : "with pages whose fsync had failed"));
         }
     }
     return NO_MATCH;

@@ -1,6 +1,7 @@
 #include "evidence.h"
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "journal/etcdctl.h"
 #include "scenario/target.h"
 
@@ -13,7 +14,7 @@ struct bug_match etcd_match(const struct journal *journal, const struct bug *bug
 
 const char *etcd_seconds(struct journal *journal, int64_t time_ns)
 {
-    return journal_text(journal, "%ss", failure_time(journal, time_ns));
+    return text_printf(journal->mem, "%ss", failure_time(journal, time_ns));
 }
 
 struct responses_split *etcd_split_of(struct journal *journal, const struct bug *bug, size_t member,
@@ -57,15 +58,15 @@ int64_t request_timeout_ns(const struct verifier *a)
 struct bug_match on_member(const struct bug *bug, struct journal *journal, const struct symptom *s)
 {
     const char *evidence =
-        journal_text(journal, "on %s, %s", name_of_member(journal, s->member), bug->evidence);
+        text_printf(journal->mem, "on %s, %s", name_of_member(journal, s->member), bug->evidence);
     return etcd_match(journal, bug, s->member, journal_now(journal), evidence);
 }
 
 struct bug_match in_etcdctl(const struct bug *bug, struct journal *journal, const struct symptom *s)
 {
-    return bug_match_of(
-        bug, journal->options.target->version,
-        journal_text(journal, "`%s` %.*s", s->command->line, (int)strcspn(s->text, "\n"), s->text));
+    return bug_match_of(bug, journal->options.target->version,
+                        text_printf(journal->mem, "`%s` %.*s", s->command->line,
+                                    (int)strcspn(s->text, "\n"), s->text));
 }
 
 bool as_reported(const struct bug *bug, struct verifier *a, struct deviation *d)
@@ -81,7 +82,7 @@ struct bug_match match_exit(const struct bug *bug, struct journal *journal, cons
                             const char *evidence)
 {
     return etcd_match(journal, bug, s->process->member, s->failure->time_ns,
-                      journal_text(journal, "%s %s", s->process->name, evidence));
+                      text_printf(journal->mem, "%s %s", s->process->name, evidence));
 }
 
 struct bug_match match_dead_connection(const struct bug *bug, struct journal *journal,
@@ -110,9 +111,9 @@ struct bug_match match_dead_connection(const struct bug *bug, struct journal *jo
             }
             return etcd_match(
                 journal, bug, it->member, it->from_ns,
-                journal_text(journal,
-                             "%s still waited on its connection to %s, which lost power at %s",
-                             it->name, off->name, etcd_seconds(journal, off->from_ns)));
+                text_printf(journal->mem,
+                            "%s still waited on its connection to %s, which lost power at %s",
+                            it->name, off->name, etcd_seconds(journal, off->from_ns)));
         }
     }
     return NO_MATCH;

@@ -1,5 +1,6 @@
 /* The known bugs of etcd that concern keys and revisions: lost writes, stale reads, and members
  * that diverge. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/call_parts.h"
 
@@ -60,8 +61,8 @@ static struct responses_split *refused_transaction(const struct bug *bug, struct
     if (revision == 0) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal,
+    const char *evidence = text_printf(
+        journal->mem,
         "the transaction of %s at %s writes, and reads at revision %lld; %s %s, and %s applied it",
         call->route->client->name, etcd_seconds(journal, call->sent_ns), (long long)revision,
         name_of_member(journal, d->skipped_by),
@@ -89,12 +90,12 @@ static struct responses_split *denied_transaction(const struct bug *bug, struct 
             i < txn->n_success ? txn->success[i] : txn->failure[i - txn->n_success];
         reads = reads || op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_RANGE;
     }
-    const char *evidence = journal_text(
-        journal,
-        "the transaction of %s at %s writes, and has a range; %s denied it to its "
-        "user, and %s applied it",
-        call->route->client->name, etcd_seconds(journal, call->sent_ns),
-        name_of_member(journal, d->skipped_by), name_of_member(journal, d->applied_by));
+    const char *evidence =
+        text_printf(journal->mem,
+                    "the transaction of %s at %s writes, and has a range; %s denied it to its "
+                    "user, and %s applied it",
+                    call->route->client->name, etcd_seconds(journal, call->sent_ns),
+                    name_of_member(journal, d->skipped_by), name_of_member(journal, d->applied_by));
     return reads ? etcd_split_of(journal, bug, d->applied_by, call->sent_ns, evidence) : NULL;
 }
 
@@ -173,13 +174,13 @@ static struct responses_split *replayed_transaction(const struct bug *bug, struc
         bool is_last = told.put == NULL || told.put->end_ns < call->end_ns ||
                        process->to_ns - UNSYNCED_NS < call->end_ns;
         if (is_last && revision_after(facts, process) > told.revision) {
-            const char *evidence = journal_text(journal,
-                                                "%s refused the writing transaction of %s at %s "
-                                                "for the revision that it reads, and "
-                                                "applied that entry again after its end at %s",
-                                                process->name, call->route->client->name,
-                                                etcd_seconds(journal, call->sent_ns),
-                                                etcd_seconds(journal, process->to_ns));
+            const char *evidence = text_printf(journal->mem,
+                                               "%s refused the writing transaction of %s at %s "
+                                               "for the revision that it reads, and "
+                                               "applied that entry again after its end at %s",
+                                               process->name, call->route->client->name,
+                                               etcd_seconds(journal, call->sent_ns),
+                                               etcd_seconds(journal, process->to_ns));
             struct responses_split *split =
                 etcd_split_of(journal, bug, process->member, call->sent_ns, evidence);
             split->call = (uint32_t)i;
@@ -285,8 +286,8 @@ static struct responses_split *unsynced_write(const struct bug *bug, struct jour
         told.put->end_ns < process->to_ns - UNSYNCED_NS) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal, "the only member lost power %lld ms after it had acknowledged revision %lld",
+    const char *evidence = text_printf(
+        journal->mem, "the only member lost power %lld ms after it had acknowledged revision %lld",
         (long long)((process->to_ns - told.put->end_ns) / MS_NS), (long long)told.put_revision);
     return etcd_split_of(journal, bug, process->member, process->to_ns, evidence);
 }
@@ -313,10 +314,10 @@ static struct responses_split *revision_used_twice(const struct bug *bug, struct
         return NULL;
     }
     const char *evidence =
-        journal_text(journal,
-                     "%s went down at %s in a compaction at its newest revision %lld, which was "
-                     "not a put; after its restart it had a lower one",
-                     process->name, etcd_seconds(journal, process->to_ns), (long long)compacted);
+        text_printf(journal->mem,
+                    "%s went down at %s in a compaction at its newest revision %lld, which was "
+                    "not a put; after its restart it had a lower one",
+                    process->name, etcd_seconds(journal, process->to_ns), (long long)compacted);
     return etcd_split_of(journal, bug, process->member, process->to_ns, evidence);
 }
 
@@ -386,10 +387,10 @@ static struct responses_split *dropped_entry(const struct bug *bug, struct journ
         return NULL;
     }
     const char *evidence =
-        journal_text(journal,
-                     "%s was forced and discarded entries at %s; %s, which joined later, has "
-                     "differed from it since its start",
-                     forced->name, etcd_seconds(journal, forced->from_ns), process->name);
+        text_printf(journal->mem,
+                    "%s was forced and discarded entries at %s; %s, which joined later, has "
+                    "differed from it since its start",
+                    forced->name, etcd_seconds(journal, forced->from_ns), process->name);
     return etcd_split_of(journal, bug, forced->member, process->from_ns, evidence);
 }
 

@@ -1,4 +1,5 @@
 /* The known bugs of etcd that concern elections and membership changes. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/call_parts.h"
 
@@ -51,11 +52,11 @@ static struct bug_match match_no_leader(const struct bug *bug, struct journal *j
         return NO_MATCH;
     }
     return etcd_match(journal, bug, fastest, from_ns,
-                      journal_text(journal,
-                                   "pre-vote is off, %s has the shortest election timeout, and no "
-                                   "member led from %s to %s",
-                                   journal->members[fastest].spec->name,
-                                   etcd_seconds(journal, from_ns), etcd_seconds(journal, to_ns)));
+                      text_printf(journal->mem,
+                                  "pre-vote is off, %s has the shortest election timeout, and no "
+                                  "member led from %s to %s",
+                                  journal->members[fastest].spec->name,
+                                  etcd_seconds(journal, from_ns), etcd_seconds(journal, to_ns)));
 }
 
 /* The forced start writes the removals of the other members to the WAL, but not their commit. */
@@ -77,11 +78,11 @@ static struct bug_match match_interrupted_force(const struct bug *bug, struct jo
         return NO_MATCH;
     }
     return etcd_match(journal, bug, epoch->member, to_ns,
-                      journal_text(journal,
-                                   "%s was forced at %s and exited before it served; it has not "
-                                   "been the leader since its start at %s",
-                                   process->name, etcd_seconds(journal, forced->from_ns),
-                                   etcd_seconds(journal, process->from_ns)));
+                      text_printf(journal->mem,
+                                  "%s was forced at %s and exited before it served; it has not "
+                                  "been the leader since its start at %s",
+                                  process->name, etcd_seconds(journal, forced->from_ns),
+                                  etcd_seconds(journal, process->from_ns)));
 }
 
 /* Returns the two voters that the cluster had at this time; NULL if it had more or fewer. */
@@ -150,10 +151,10 @@ static struct bug_match match_removed_id(const struct bug *bug, struct journal *
         if (start != NULL && journal->members[m].running && !journal->members[m].published &&
             others_have_settled(journal, m)) {
             return etcd_match(journal, bug, m, s->to_ns,
-                              journal_text(journal,
-                                           "%s has had a removed ID since its start at %s, and is "
-                                           "the only member that does not serve",
-                                           start->name, etcd_seconds(journal, start->from_ns)));
+                              text_printf(journal->mem,
+                                          "%s has had a removed ID since its start at %s, and is "
+                                          "the only member that does not serve",
+                                          start->name, etcd_seconds(journal, start->from_ns)));
         }
     }
     return NO_MATCH;
@@ -238,12 +239,12 @@ static struct bug_match match_pair(const struct bug *bug, struct journal *journa
             incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL &&
             may_have_lost_commit(journal, id, other, call->sent_ns, to_ns)) {
             return etcd_match(journal, bug, other, to_ns,
-                              journal_text(journal,
-                                           "%s, one of two voters, was removed at %s and has "
-                                           "stopped; %s has not led since",
-                                           journal->members[removed].spec->name,
-                                           etcd_seconds(journal, call->sent_ns),
-                                           journal->members[other].spec->name));
+                              text_printf(journal->mem,
+                                          "%s, one of two voters, was removed at %s and has "
+                                          "stopped; %s has not led since",
+                                          journal->members[removed].spec->name,
+                                          etcd_seconds(journal, call->sent_ns),
+                                          journal->members[other].spec->name));
         }
     }
     return NO_MATCH;
@@ -305,10 +306,10 @@ static struct bug_match match_updated_learner(const struct bug *bug, struct jour
         if (updated_ns != NEVER_NS && was_listed_as_voter(journal, m->id, f->time_ns)) {
             learner = i;
             majority += (f->violation->agreed & bit(i)) != 0 ? -1 : 1;
-            evidence = journal_text(journal,
-                                    "the learner %s is listed as a voter since its MemberUpdate of "
-                                    "%s, and was not promoted",
-                                    m->spec->name, etcd_seconds(journal, updated_ns));
+            evidence = text_printf(journal->mem,
+                                   "the learner %s is listed as a voter since its MemberUpdate of "
+                                   "%s, and was not promoted",
+                                   m->spec->name, etcd_seconds(journal, updated_ns));
         }
     }
     if (evidence != NULL && majority > 0) {
@@ -377,11 +378,11 @@ static struct bug_match served_without_learner(const struct bug *bug, struct jou
             size_t voter = (size_t)__builtin_ctzll(sample->running & ~learners);
             return etcd_match(
                 journal, bug, voter, sample->time_ns,
-                journal_text(journal,
-                             "the learner %s is listed as a voter since a MemberUpdate, and the "
-                             "other voters had a quorum at %s",
-                             name_of_member(journal, (size_t)__builtin_ctzll(learners)),
-                             etcd_seconds(journal, MAX(sample->time_ns, f->calls.from_ns))));
+                text_printf(journal->mem,
+                            "the learner %s is listed as a voter since a MemberUpdate, and the "
+                            "other voters had a quorum at %s",
+                            name_of_member(journal, (size_t)__builtin_ctzll(learners)),
+                            etcd_seconds(journal, MAX(sample->time_ns, f->calls.from_ns))));
         }
     }
     return NO_MATCH;
@@ -414,11 +415,11 @@ static struct bug_match match_early_promotion(const struct bug *bug, struct jour
         return NO_MATCH;
     }
     return etcd_match(journal, bug, leader->member, call->sent_ns,
-                      journal_text(journal,
-                                   "the leader %s had not passed the MemberAdd of %s to Raft when "
-                                   "the promotion was requested at %s",
-                                   leader->name, etcd_seconds(journal, addition->sent_ns),
-                                   etcd_seconds(journal, call->sent_ns)));
+                      text_printf(journal->mem,
+                                  "the leader %s had not passed the MemberAdd of %s to Raft when "
+                                  "the promotion was requested at %s",
+                                  leader->name, etcd_seconds(journal, addition->sent_ns),
+                                  etcd_seconds(journal, call->sent_ns)));
 }
 
 static struct bug_match removed_all_voters(const struct bug *bug, struct journal *journal,
@@ -448,8 +449,9 @@ static struct bug_match delayed_step_down(const struct bug *bug, struct journal 
         return NO_MATCH;
     }
     return etcd_match(journal, bug, leader, transfer->from_ns,
-                      journal_text(journal, "%s began a leadership transfer at %s without a quorum",
-                                   transfer->name, etcd_seconds(journal, transfer->from_ns)));
+                      text_printf(journal->mem,
+                                  "%s began a leadership transfer at %s without a quorum",
+                                  transfer->name, etcd_seconds(journal, transfer->from_ns)));
 }
 
 #define REPLAYED_REJECTED_UPDATE                                    \

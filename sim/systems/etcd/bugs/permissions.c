@@ -1,5 +1,6 @@
 /* The known bugs of etcd that concern permissions that it does not check. */
 #include "permissions.h"
+#include "base/text.h"
 #include "evidence.h"
 #include "fields.h"
 #include "journal/call_parts.h"
@@ -214,8 +215,8 @@ static struct responses_split *unchecked_write(const struct bug *bug, struct jou
     const struct call *change = unchecked_change(journal, d, call);
     call = change != NULL ? change : call;
     user = call->route->user;
-    const char *evidence = journal_text(
-        journal,
+    const char *evidence = text_printf(
+        journal->mem,
         "%s applied the %s of %s during an alarm without a check; %s did not, and has loaded that "
         "alarm from its database at %s",
         alarm->name, call_method_name(call->method),
@@ -257,10 +258,10 @@ static struct bug_match match_unchecked_switch(const struct bug *bug, struct jou
         if (checks != NULL && differ_in_authentication(journal)) {
             return etcd_match(
                 journal, bug, alarm->member, call->sent_ns,
-                journal_text(journal,
-                             "%s applied the AuthDisable of %s during an alarm without "
-                             "a check, and %s checked it; only some members demand a user",
-                             alarm->name, etcd_seconds(journal, call->sent_ns), checks->name));
+                text_printf(journal->mem,
+                            "%s applied the AuthDisable of %s during an alarm without "
+                            "a check, and %s checked it; only some members demand a user",
+                            alarm->name, etcd_seconds(journal, call->sent_ns), checks->name));
         }
     }
     return NO_MATCH;

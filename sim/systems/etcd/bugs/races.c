@@ -1,6 +1,7 @@
 /* The known bugs of etcd that concern races and crashes in rare operations. */
 #include "evidence.h"
 
+#include "base/text.h"
 #include "scenario/command.h"
 
 static struct bug_match waits_for_dead_receiver(const struct bug *bug, struct journal *journal,
@@ -92,8 +93,9 @@ static struct bug_match own_address_in_use(const struct bug *bug, struct journal
         const struct member_view *m = f->exited != NULL ? f->exited : &journal->members[i];
         if (m->index == i && m->last_lines != NULL && mentions(m->last_lines, "listen tcp") &&
             mentions(m->last_lines, "bind: address already in use")) {
-            match = etcd_match(journal, bug, i, f->time_ns,
-                               journal_text(journal, "on %s, %s", m->spec->name, bug->evidence));
+            match =
+                etcd_match(journal, bug, i, f->time_ns,
+                           text_printf(journal->mem, "on %s, %s", m->spec->name, bug->evidence));
         }
     }
     return match;
@@ -149,10 +151,10 @@ static struct bug_match match_blocked_leader(const struct bug *bug, struct journ
         if (is_silent) {
             return etcd_match(
                 journal, bug, m, time_ns,
-                journal_text(journal,
-                             "the leader %s sent no heartbeat until %s, when it got rid "
-                             "of late responses to ReadIndex",
-                             name_of_member(journal, m), etcd_seconds(journal, until_ns)));
+                text_printf(journal->mem,
+                            "the leader %s sent no heartbeat until %s, when it got rid "
+                            "of late responses to ReadIndex",
+                            name_of_member(journal, m), etcd_seconds(journal, until_ns)));
         }
     }
     return NO_MATCH;
@@ -203,11 +205,11 @@ static struct bug_match match_blocked_watch(const struct bug *bug, struct journa
         return NO_MATCH;
     }
     return etcd_match(journal, bug, member, due_ns,
-                      journal_text(journal,
-                                   "%s lagged from %s until %s, when it got rid of late "
-                                   "responses to ReadIndex",
-                                   name_of_member(journal, member), etcd_seconds(journal, due_ns),
-                                   etcd_seconds(journal, until_ns)));
+                      text_printf(journal->mem,
+                                  "%s lagged from %s until %s, when it got rid of late "
+                                  "responses to ReadIndex",
+                                  name_of_member(journal, member), etcd_seconds(journal, due_ns),
+                                  etcd_seconds(journal, until_ns)));
 }
 
 /* True if polls show that the member applied an entry between the times. */
@@ -246,11 +248,11 @@ static struct bug_match match_blocked_follower(const struct bug *bug, struct jou
         }
         if (until_ns != INT64_MAX && until_ns >= f->time_ns - POLL_LAG_NS) {
             return etcd_match(journal, bug, m, from_ns,
-                              journal_text(journal,
-                                           "%s lagged until %s, when it got rid of late responses "
-                                           "to ReadIndex",
-                                           name_of_member(journal, m),
-                                           etcd_seconds(journal, until_ns)));
+                              text_printf(journal->mem,
+                                          "%s lagged until %s, when it got rid of late responses "
+                                          "to ReadIndex",
+                                          name_of_member(journal, m),
+                                          etcd_seconds(journal, until_ns)));
         }
     }
     return NO_MATCH;

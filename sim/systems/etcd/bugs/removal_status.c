@@ -1,6 +1,7 @@
 /* A member panics at a Status request that it serves between applying its own removal and stopping.
  * Quorate polls with Status too. It avoids that after a removal by one of its clients, but not
  * after one by an application, and a request can wait in a paused process. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/app_requests.h"
 #include "journal/call_parts.h"
@@ -73,6 +74,7 @@ struct bug_match match_removal_status(const struct bug *bug, struct journal *jou
     const char *doubt = may_be_poll(journal, m) ? "; not all clients' requests can be read, so "
                                                   "the request may have been Quorate's own poll"
                                                 : "";
-    return etcd_match(journal, bug, m->index, s->failure->time_ns,
-                      journal_text(journal, "on %s, %s%s", m->spec->name, bug->evidence, doubt));
+    return etcd_match(
+        journal, bug, m->index, s->failure->time_ns,
+        text_printf(journal->mem, "on %s, %s%s", m->spec->name, bug->evidence, doubt));
 }

@@ -1,4 +1,5 @@
 /* Compares a failure with the evidence of a bug that is data: struct signature in claim.h. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/call_parts.h"
 #include "journal/past_roles.h"
@@ -134,11 +135,11 @@ static const char *when_seen(struct journal *journal, const struct failure *f,
                              const struct incident *it)
 {
     if (it->kind == INCIDENT_PROCESS && f->verdict == VERDICT_ABORTED) {
-        return journal_text(journal, "at %s", etcd_seconds(journal, f->time_ns));
+        return text_printf(journal->mem, "at %s", etcd_seconds(journal, f->time_ns));
     }
     return it->from_ns < journal->zero_ns
                ? "since the warm-up"
-               : journal_text(journal, "from %s", etcd_seconds(journal, it->from_ns));
+               : text_printf(journal->mem, "from %s", etcd_seconds(journal, it->from_ns));
 }
 
 struct bug_match signature_match(const struct bug *bug, const struct signature *signature,
@@ -148,9 +149,9 @@ struct bug_match signature_match(const struct bug *bug, const struct signature *
     if (it == NULL) {
         return NO_MATCH;
     }
-    struct bug_match match = etcd_match(
-        journal, bug, it->member, it->from_ns,
-        journal_text(journal, "on %s, %s: %s", it->name, when_seen(journal, f, it), bug->evidence));
+    struct bug_match match = etcd_match(journal, bug, it->member, it->from_ns,
+                                        text_printf(journal->mem, "on %s, %s: %s", it->name,
+                                                    when_seen(journal, f, it), bug->evidence));
     match.began_ns = it->kind != INCIDENT_PROCESS ? it->from_ns : 0;
     return match;
 }

@@ -1,11 +1,12 @@
 /* The known bugs of etcd by which a member exits or restarts wrongly after a snapshot. */
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/call_parts.h"
 
 static const char *describe_start(struct journal *journal, const struct incident *start)
 {
-    return journal_text(
-        journal,
+    return text_printf(
+        journal->mem,
         "%s started at %s with a database that has the index of its snapshot, although the "
         "snapshot's own database still lies beside it",
         start->name, etcd_seconds(journal, start->from_ns));
@@ -170,11 +171,11 @@ static struct bug_match older_snapshot(const struct bug *bug, struct journal *jo
         return NO_MATCH;
     }
     return match_exit(bug, journal, s,
-                      journal_text(journal,
-                                   "restarted from its snapshot at entry %llu, although it had "
-                                   "saved the leader's at entry %llu",
-                                   (unsigned long long)taken->number,
-                                   (unsigned long long)saved->number));
+                      text_printf(journal->mem,
+                                  "restarted from its snapshot at entry %llu, although it had "
+                                  "saved the leader's at entry %llu",
+                                  (unsigned long long)taken->number,
+                                  (unsigned long long)saved->number));
 }
 
 /* The member restarts from the snapshot whose database had no durable name, and a power failure has
@@ -260,11 +261,11 @@ static struct bug_match purged_snapshot(const struct bug *bug, struct journal *j
     const int64_t crash_ns = writer != NULL ? writer->to_ns : orphan->from_ns;
     struct bug_match match = match_exit(
         bug, journal, s,
-        journal_text(journal,
-                     "lacks its snapshot at entry %llu, which it purged at %s; its WAL does not "
-                     "record the newer .snap file that it left when it went down at %s",
-                     (unsigned long long)purge->number, etcd_seconds(journal, purge->from_ns),
-                     etcd_seconds(journal, crash_ns)));
+        text_printf(journal->mem,
+                    "lacks its snapshot at entry %llu, which it purged at %s; its WAL does not "
+                    "record the newer .snap file that it left when it went down at %s",
+                    (unsigned long long)purge->number, etcd_seconds(journal, purge->from_ns),
+                    etcd_seconds(journal, crash_ns)));
     match.began_ns = crash_ns;
     return match;
 }
@@ -293,11 +294,11 @@ static struct bug_match deleted_database(const struct bug *bug, struct journal *
         return NO_MATCH;
     }
     return match_exit(bug, journal, s,
-                      journal_text(journal,
-                                   "saved the leader's snapshot at entry %llu before it had opened "
-                                   "the database of the one at entry %llu",
-                                   (unsigned long long)saved->number,
-                                   (unsigned long long)install->number));
+                      text_printf(journal->mem,
+                                  "saved the leader's snapshot at entry %llu before it had opened "
+                                  "the database of the one at entry %llu",
+                                  (unsigned long long)saved->number,
+                                  (unsigned long long)install->number));
 }
 
 static const struct bug rows[] = {

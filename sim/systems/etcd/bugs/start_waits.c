@@ -6,6 +6,7 @@
  * one wait can cause the next, also on another member. So the search goes back from the end of the
  * stall, from one wait to the one before, until it reaches the time at which service was due. */
 #include "base/fmt.h"
+#include "base/text.h"
 #include "evidence.h"
 #include "journal/past_roles.h"
 
@@ -174,8 +175,8 @@ static struct wait wait_of(struct journal *journal, const char *bug, const struc
                            int64_t from_ns, int64_t to_ns, const char *reason)
 {
     const char *evidence =
-        journal_text(journal, "%s waited from %s to %s %s", it->name,
-                     etcd_seconds(journal, from_ns), etcd_seconds(journal, to_ns), reason);
+        text_printf(journal->mem, "%s waited from %s to %s %s", it->name,
+                    etcd_seconds(journal, from_ns), etcd_seconds(journal, to_ns), reason);
     return (struct wait){etcd_match(journal, bug_named(bug), it->member, to_ns, evidence), from_ns,
                          to_ns};
 }
@@ -199,8 +200,9 @@ static struct wait wait_to_join(struct journal *journal, const struct incident *
                        (!is_sampled || asks_downgrade || mentions(stack, "getVersion"));
     struct wait join = {0};
     if (awaits_peer) {
-        join = wait_of(journal, "join-waits-for-version", it, it->from_ns, time_ns,
-                       journal_text(journal, "to join, while %s could not respond", peer->name));
+        join =
+            wait_of(journal, "join-waits-for-version", it, it->from_ns, time_ns,
+                    text_printf(journal->mem, "to join, while %s could not respond", peer->name));
     }
     bool may_ask_downgrade = join.match.bug == NULL && !is_endless &&
                              is_long(journal, it, time_ns) && (!is_sampled || awaits_peer);
@@ -222,7 +224,7 @@ static struct wait wait_for_hashes(struct journal *journal, const struct inciden
     }
     return wait_of(
         journal, "initial-check-waits", it, it->from_ns, time_ns,
-        journal_text(journal, "in its initial check, while %s could not respond", peer->name));
+        text_printf(journal->mem, "in its initial check, while %s could not respond", peer->name));
 }
 
 /* The attempt before `retry` was lost if it has timed out, and `retry` has succeeded at once. */

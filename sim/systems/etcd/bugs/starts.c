@@ -1,4 +1,5 @@
 /* The known bugs of etcd that concern members that start, restart or stop. */
+#include "base/text.h"
 #include "evidence.h"
 
 /* The claims of a bug that makes a starting member wait. */
@@ -54,12 +55,12 @@ static struct bug_match match_dead_stream(const struct bug *bug, struct journal 
             /* A peer that has not started Raft has no votes to send. */
             incident_during(all, INCIDENT_OPENING, peer, to_ns, to_ns) == NULL &&
             lacked_leader(journal, it->member, from_ns, to_ns)) {
-            return etcd_match(
-                journal, bug, it->member, from_ns,
-                journal_text(journal,
-                             "%s had no leader, and still read the stream that it had "
-                             "from %s before the power failure of %s",
-                             it->name, off->name, etcd_seconds(journal, off->from_ns)));
+            return etcd_match(journal, bug, it->member, from_ns,
+                              text_printf(journal->mem,
+                                          "%s had no leader, and still read the stream that it had "
+                                          "from %s before the power failure of %s",
+                                          it->name, off->name,
+                                          etcd_seconds(journal, off->from_ns)));
         }
     }
     return NO_MATCH;
@@ -109,11 +110,11 @@ static struct bug_match match_stop(const struct bug *bug, struct journal *journa
         if (silent != NULL) {
             return etcd_match(
                 journal, bug, m, to_ns,
-                journal_text(journal,
-                             "%s still runs after the SIGTERM of %s; it was the leader "
-                             "while %s %s",
-                             stop->name, etcd_seconds(journal, stop->from_ns), silent->name,
-                             silent->kind == INCIDENT_PAUSE ? "was paused" : "had no power"));
+                text_printf(journal->mem,
+                            "%s still runs after the SIGTERM of %s; it was the leader "
+                            "while %s %s",
+                            stop->name, etcd_seconds(journal, stop->from_ns), silent->name,
+                            silent->kind == INCIDENT_PAUSE ? "was paused" : "had no power"));
         }
     }
     return NO_MATCH;
@@ -186,8 +187,8 @@ static struct bug_match damaged_log(const struct bug *bug, struct journal *journ
                             s->failure->time_ns);
     return fits ? match_exit(
                       bug, journal, s,
-                      journal_text(
-                          journal,
+                      text_printf(
+                          journal->mem,
                           "rejects its WAL, and has not served since a write to it failed at %s",
                           etcd_seconds(journal, failed->from_ns)))
                 : NO_MATCH;
@@ -229,11 +230,11 @@ static struct bug_match match_stale_list(const struct bug *bug, struct journal *
         return NO_MATCH;
     }
     return etcd_match(journal, bug, refused->member, refused->from_ns,
-                      journal_text(journal,
-                                   "%s gave up joining at %s while %s had an outdated member list, "
-                                   "and the others were no quorum",
-                                   refused->name, etcd_seconds(journal, refused->from_ns),
-                                   name_of_member(journal, stale)));
+                      text_printf(journal->mem,
+                                  "%s gave up joining at %s while %s had an outdated member list, "
+                                  "and the others were no quorum",
+                                  refused->name, etcd_seconds(journal, refused->from_ns),
+                                  name_of_member(journal, stale)));
 }
 
 /* The campaign begins at the next tick, and shows after the fsync of its vote. */
@@ -249,8 +250,8 @@ static struct bug_match campaigns_early(const struct bug *bug, struct journal *j
         if (it->kind == INCIDENT_SKIPS_TICKS && it->from_ns >= from_ns &&
             it->from_ns <= f->time_ns && strcmp(it->name, f->origin.culprit) == 0) {
             return etcd_match(journal, bug, it->member, it->from_ns,
-                              journal_text(journal, "%s advanced its election timer at %s",
-                                           it->name, etcd_seconds(journal, it->from_ns)));
+                              text_printf(journal->mem, "%s advanced its election timer at %s",
+                                          it->name, etcd_seconds(journal, it->from_ns)));
         }
     }
     return NO_MATCH;
@@ -264,10 +265,10 @@ static struct bug_match keeps_stream(const struct bug *bug, struct journal *jour
     for (size_t m = 0; m < journal->member_count && f->row == rule_at(RULE_SILENT_STREAM); m++) {
         if (strcmp(name_of_member(journal, m), f->origin.culprit) == 0) {
             return etcd_match(journal, bug, m, f->time_ns,
-                              journal_text(journal,
-                                           "at %s, %s still read a stream that a partition had "
-                                           "silenced",
-                                           etcd_seconds(journal, f->time_ns), f->origin.culprit));
+                              text_printf(journal->mem,
+                                          "at %s, %s still read a stream that a partition had "
+                                          "silenced",
+                                          etcd_seconds(journal, f->time_ns), f->origin.culprit));
         }
     }
     return NO_MATCH;

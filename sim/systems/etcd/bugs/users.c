@@ -1,4 +1,5 @@
 /* The known bugs of etcd that concern users, roles and tokens. */
+#include "base/text.h"
 #include "evidence.h"
 #include "fields.h"
 #include "journal/call_parts.h"
@@ -199,8 +200,8 @@ static struct responses_split *old_user(const struct bug *bug, struct journal *j
             NULL) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal,
+    const char *evidence = text_printf(
+        journal->mem,
         "%s denied the %s of %s that %s applied; it had needed the record of that user or of root "
         "less than a second after a change of it",
         denies->name, call_method_name(call->method), user, name_of_member(journal, d->applied_by));
@@ -240,8 +241,8 @@ static struct responses_split *old_root(const struct bug *bug, struct journal *j
     if (applied < 0 || applied >= changes_after_root(all, d->skipped_by, user, refuses->from_ns)) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal,
+    const char *evidence = text_printf(
+        journal->mem,
         "%s applied the %s of %s that %s refused; it had missed a change of that user less than a "
         "second after a change of root",
         name_of_member(journal, d->applied_by), call_method_name(call->method), user,
@@ -337,10 +338,10 @@ static struct bug_match match_denied_health(const struct bug *bug, struct journa
             call->end_ns > since_ns) {
             return etcd_match(
                 journal, bug, member, from_ns,
-                journal_text(journal,
-                             "%s denied the read of its own health check during the %s of %s",
-                             journal->members[member].spec->name, call_method_name(call->method),
-                             etcd_seconds(journal, call->sent_ns)));
+                text_printf(journal->mem,
+                            "%s denied the read of its own health check during the %s of %s",
+                            journal->members[member].spec->name, call_method_name(call->method),
+                            etcd_seconds(journal, call->sent_ns)));
         }
     }
     return NO_MATCH;
@@ -360,10 +361,10 @@ static struct bug_match match_follower_promotion(const struct bug *bug, struct j
     }
     return etcd_match(
         journal, bug, member, call->sent_ns,
-        journal_text(journal,
-                     "%s was a follower when it got the MemberPromote of the user %s at %s",
-                     journal->members[member].spec->name, call->route->user,
-                     etcd_seconds(journal, call->sent_ns)));
+        text_printf(journal->mem,
+                    "%s was a follower when it got the MemberPromote of the user %s at %s",
+                    journal->members[member].spec->name, call->route->user,
+                    etcd_seconds(journal, call->sent_ns)));
 }
 
 static bool have_same_range(const Authpb__Permission *a, const Authpb__Permission *b)

@@ -17,11 +17,11 @@ void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
     if (mistake == NULL) {
         rule_held(j->journal, rule);
     } else if (!journal_has_failure(j->journal, rule_at(rule), place)) {
-        const char *text = journal_text(j->journal, "%s: `%s` from %ss %s", c->client->name,
-                                        c->line, failure_time(j->journal, c->started_ns), mistake);
-        const char *tail =
-            journal_copy(j->journal, c->panic != NULL ? slice_str(c->panic)
-                                                      : last_lines_of(buf_slice(&c->messages), 3));
+        const char *text = text_printf(j->journal->mem, "%s: `%s` from %ss %s", c->client->name,
+                                       c->line, failure_time(j->journal, c->started_ns), mistake);
+        const char *tail = text_copy_slice(
+            j->journal->mem,
+            c->panic != NULL ? slice_str(c->panic) : last_lines_of(buf_slice(&c->messages), 3));
         size_t before = j->journal->failures.count;
         rule_broken(j->journal, rule,
                     (struct breach){.details = text,
@@ -97,12 +97,12 @@ static void check_resumption(struct etcdctl_check *j, const struct call *call,
                   (span.first_event <= before.last_event || span.first_event < before.first);
     const char *mistake = NULL;
     if (missed != 0 || is_old) {
-        mistake = journal_text(j->journal,
-                               "needed revision %lld next, and has resumed at %lld\nit has %s the "
-                               "event of revision %lld",
-                               (long long)before.through + 1, (long long)span.first,
-                               missed != 0 ? "missed" : "received",
-                               (long long)(missed != 0 ? missed : span.first_event));
+        mistake = text_printf(j->journal->mem,
+                              "needed revision %lld next, and has resumed at %lld\nit has %s the "
+                              "event of revision %lld",
+                              (long long)before.through + 1, (long long)span.first,
+                              missed != 0 ? "missed" : "received",
+                              (long long)(missed != 0 ? missed : span.first_event));
     }
     if (missed == 0 && is_old && before.from_now && before.last_event == 0 &&
         span.first == before.first - 1) {
@@ -230,11 +230,11 @@ static void check_exclusion(struct etcdctl_check *j, const struct claim *holder)
         conclude(j, RULE_ETCDCTL_LOCK, j->c->name, NULL,
                  other->last_seen < holder->held
                      ? NULL
-                     : journal_text(j->journal,
-                                    "has succeeded at revision %lld\nthe key of %s is older, and "
-                                    "existed from revision %lld to at least %lld",
-                                    (long long)holder->held, other->command->client->name,
-                                    (long long)other->created, (long long)other->last_seen));
+                     : text_printf(j->journal->mem,
+                                   "has succeeded at revision %lld\nthe key of %s is older, and "
+                                   "existed from revision %lld to at least %lld",
+                                   (long long)holder->held, other->command->client->name,
+                                   (long long)other->created, (long long)other->last_seen));
     }
 }
 
@@ -250,8 +250,8 @@ static void check_mirror(struct etcdctl_check *j)
         struct slice wanted = slice_cut(&source, '\n');
         struct slice change = slice_cut(&rest, '\n');
         if (!slice_eq(change, wanted)) {
-            mistake = journal_text(
-                j->journal,
+            mistake = text_printf(
+                j->journal->mem,
                 "has written another change than the next one\nreceived: %s\nwritten: %s",
                 shown_line(j, wanted), shown_line(j, change));
         }
@@ -270,7 +270,7 @@ static void report_crash(struct etcdctl_check *j)
     struct buf place = {.mem = j->mem};
     buf_add_str(&place, "crash");
     struct slice cause = last_words_cause(slice_str(c->panic), &place);
-    const char *mistake = journal_text(j->journal, "has crashed\n%s", shown_line(j, cause));
+    const char *mistake = text_printf(j->journal->mem, "has crashed\n%s", shown_line(j, cause));
 
     if (c->has_single_quotes && mentions(c->panic, "command.argify")) {
         conclude(j, RULE_ETCDCTL_OUTPUT, "single-quotes", NULL, mistake);

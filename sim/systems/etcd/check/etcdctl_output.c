@@ -280,9 +280,10 @@ const char *printed_lack(struct etcdctl_check *j, struct slice printed,
     for (struct slice rest = buf_slice(&v.lines); rest.len > 0;) {
         struct slice value = slice_cut(&rest, '\n');
         if (value.len > 0 && !take_value(&text, value)) {
-            return journal_text(
-                j->journal, "has not printed %s\nreceived: %s\nprinted: %s", shown_line(j, value),
-                shown_line(j, slice_str(message_json(j, response))), shown_line(j, printed));
+            return text_printf(j->journal->mem, "has not printed %s\nreceived: %s\nprinted: %s",
+                               shown_line(j, value),
+                               shown_line(j, slice_str(message_json(j, response))),
+                               shown_line(j, printed));
         }
     }
     return NULL;
@@ -293,9 +294,8 @@ const char *printed_lack(struct etcdctl_check *j, struct slice printed,
 static const char *mismatch(struct etcdctl_check *j, const ProtobufCMessage *response,
                             struct slice printed)
 {
-    return journal_text(j->journal, "has not printed its response\nreceived: %s\nprinted: %s",
-                        shown_line(j, slice_str(message_json(j, response))),
-                        shown_line(j, printed));
+    return text_printf(j->journal->mem, "has not printed its response\nreceived: %s\nprinted: %s",
+                       shown_line(j, slice_str(message_json(j, response))), shown_line(j, printed));
 }
 
 const char *printed_difference(struct etcdctl_check *j, struct slice *printed, const void *response)

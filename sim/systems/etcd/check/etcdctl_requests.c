@@ -28,8 +28,8 @@ static void reject_request(struct etcdctl_check *j, const struct call *call, con
     if (j->c->has_single_quotes) {
         conclude(j, RULE_ETCDCTL_OUTPUT, "single-quotes", call, mistake);
     } else {
-        conclude(j, RULE_ETCDCTL_OUTPUT, journal_text(j->journal, "%s-request", j->c->name), call,
-                 mistake);
+        conclude(j, RULE_ETCDCTL_OUTPUT, text_printf(j->journal->mem, "%s-request", j->c->name),
+                 call, mistake);
     }
 }
 
@@ -72,8 +72,8 @@ bool check_etcdctl_request(struct etcdctl_check *j)
         return true;
     }
     const char *mistake =
-        journal_text(j->journal, "has sent a different request\nexpected: %s\nsent: %s",
-                     fields_of(j, meant), fields_of(j, sent));
+        text_printf(j->journal->mem, "has sent a different request\nexpected: %s\nsent: %s",
+                    fields_of(j, meant), fields_of(j, sent));
     reject_request(j, call, mistake);
     return false;
 }
@@ -97,7 +97,7 @@ static const char *mistake_of_exit(struct etcdctl_check *j, const char *response
         rule_exempted(j->journal, RULE_ETCDCTL_OUTPUT, EXEMPTION_COMMAND_DEADLINE);
         return NULL;
     }
-    return journal_text(j->journal, "has exited with code %d after %s", j->c->code, responses);
+    return text_printf(j->journal->mem, "has exited with code %d after %s", j->c->code, responses);
 }
 
 /* Commands with one request ---------------------------------------------------------------------*/
@@ -228,8 +228,9 @@ static const char *mistake_in_report(struct etcdctl_check *j)
     size_t wanted = endpoints_wanted(j);
     struct buf output = {.mem = j->mem};
     if (c->code == 0 && served < wanted) {
-        return journal_text(j->journal, "has succeeded with responses from %zu of %zu endpoints",
-                            served, wanted);
+        return text_printf(j->journal->mem,
+                           "has succeeded with responses from %zu of %zu endpoints", served,
+                           wanted);
     }
     if (c->code == 0 && c->left_failed_pages) {
         return "has succeeded, although the fsync of its file has failed";
@@ -289,12 +290,13 @@ static const char *mistake_in_inspection(struct etcdctl_check *j)
     if (j->c->code != 0) {
         return "cannot read the snapshot that was just saved";
     }
-    const char *size = journal_text(j->journal, "\"totalSize\":%zu", bytes - SNAPSHOT_HASH_BYTES);
+    const char *size =
+        text_printf(j->journal->mem, "\"totalSize\":%zu", bytes - SNAPSHOT_HASH_BYTES);
     if (text_find(buf_slice(&j->c->printed), size) >= 0) {
         return NULL;
     }
-    return journal_text(j->journal, "has not printed %s\nprinted: %s", size,
-                        shown_line(j, buf_slice(&j->c->printed)));
+    return text_printf(j->journal->mem, "has not printed %s\nprinted: %s", size,
+                       shown_line(j, buf_slice(&j->c->printed)));
 }
 
 void check_short_command(struct etcdctl_check *j)

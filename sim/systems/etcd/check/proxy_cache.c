@@ -1,5 +1,6 @@
 /* Checks that the caches of etcd's gRPC proxy do not hide a write that went through the proxy. The
  * model accepts any old state for a serializable read, and does not see a leasing proxy's calls. */
+#include "base/text.h"
 #include "impl.h"
 #include "journal/etcdctl.h"
 #include "pb/pb.h"
@@ -108,12 +109,12 @@ static void report(struct checking *c, const struct call *read, const struct wri
         return;
     }
     const char *text =
-        journal_text(journal,
-                     "%s: the read from %ss has got the state of revision %lld\nthe proxy had "
-                     "acknowledged the write of revision %lld to %s at %ss",
-                     read->route->client->name, failure_time(journal, read->sent_ns),
-                     (long long)revision, (long long)w->header->revision,
-                     w->call->route->client->name, failure_time(journal, w->call->end_ns));
+        text_printf(journal->mem,
+                    "%s: the read from %ss has got the state of revision %lld\nthe proxy had "
+                    "acknowledged the write of revision %lld to %s at %ss",
+                    read->route->client->name, failure_time(journal, read->sent_ns),
+                    (long long)revision, (long long)w->header->revision,
+                    w->call->route->client->name, failure_time(journal, w->call->end_ns));
     rule_broken(journal, RULE_PROXY_CACHE,
                 (struct breach){.details = text,
                                 .place = place,

@@ -2,6 +2,7 @@
  * for TCP's retransmission backoff, because etcd's other peer connections have no timeout. */
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "etcd/versions.h"
 #include "impl.h"
 #include "journal/past_roles.h"
@@ -59,11 +60,11 @@ static void fail(struct journal *journal, const struct cut *cut)
     const char *member = journal->members[cut->member].spec->name;
     const char *peer = journal->members[cut->peer].spec->name;
     const struct breach breach = {
-        .what = journal_text(journal,
-                             "%s keeps waiting on its silent stream from %s, and has no leader",
-                             member, peer),
-        .details = journal_text(
-            journal,
+        .what = text_printf(journal->mem,
+                            "%s keeps waiting on its silent stream from %s, and has no leader",
+                            member, peer),
+        .details = text_printf(
+            journal->mem,
             "their partition lasted from %s to %s; at %s the stream still waited for a TCP "
             "retransmission",
             failure_time(journal, cut->from_ns), failure_time(journal, cut->to_ns),

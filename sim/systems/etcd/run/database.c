@@ -6,6 +6,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "bolt/read.h"
 #include "membership/membership.h"
 
@@ -53,8 +54,7 @@ static bool take_member(struct member_state *state, struct slice json)
         const struct member *m = list.members[0];
         char *urls[MEMBER_URLS_MAX];
         for (size_t i = 0; i < m->peer_urls.count; i++) {
-            urls[i] = mem_strdup(state->mem, (const char *)m->peer_urls.at[i].ptr,
-                                 m->peer_urls.at[i].len);
+            urls[i] = text_copy_slice(state->mem, m->peer_urls.at[i]);
         }
         member_state_add_member(state, &(Etcdserverpb__Member){.id = m->id,
                                                                .islearner = m->is_learner,

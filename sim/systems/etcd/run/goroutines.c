@@ -197,8 +197,7 @@ void goroutines_list(struct slice stacks, struct buf *out)
     const struct stacks all = parse(stacks, out->mem);
     for (size_t i = 0; i < all.count; i++) {
         const struct stack *s = &all.items[i];
-        buf_printf(out, "%zu goroutine%s %s:\n", s->count, s->count == 1 ? "" : "s",
-                   s->wait->words);
+        buf_printf(out, "%zu goroutine%s %s:\n", s->count, text_plural(s->count), s->wait->words);
         for (struct slice rest = s->line; rest.len > 0;) {
             buf_add_str(out, "  ");
             buf_add_slice(out, slice_cut(&rest, '\t'));

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "base/varint.h"
 #include "bolt/read.h"
 #include "etcd/run.h"
@@ -46,10 +47,9 @@ static void count_in(struct file_series *now, const struct file_series *before, 
  * restarted member can take one again that it has just purged. */
 static uint64_t snapshot_inode(const struct member *m, const char *name)
 {
-    struct buf path = {.mem = m->cluster->journal->mem};
-    buf_printf(&path, "%s/member/snap/%s", m->data, name);
-    uint64_t inode = machine_disk_inode(m->host, buf_cstr(&path));
-    buf_fini(&path);
+    char *path = text_printf(m->cluster->journal->mem, "%s/member/snap/%s", m->data, name);
+    uint64_t inode = machine_disk_inode(m->host, path);
+    mem_free(m->cluster->journal->mem, path);
     return inode;
 }
 
@@ -199,7 +199,7 @@ void etcd_read_compactions(const struct phase_host *host)
         if (!has_storage(m) || !m->view->running) {
             continue;
         }
-        const char *directory = journal_text(journal, "%s/member/snap", m->data);
+        const char *directory = text_printf(journal->mem, "%s/member/snap", m->data);
         struct compaction_state state = {.time_ns = journal_now(journal)};
         struct buf file = {.mem = journal->mem};
         etcd_list_files(m, true);

@@ -1,5 +1,6 @@
 /* Finds the files in the data directory of an etcd member that it only needs for a moment. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "etcd/run.h"
 
 /* etcd keeps the next WAL segment ready as 0.tmp or 1.tmp, and corrupt files for the operator. */
@@ -39,13 +40,13 @@ const char *etcd_stray_files(const struct member *m)
     }
     const char *wal = member_view_flag(m->view, m->cluster->flags, "wal-dir");
     bool has_unfinished_wal = false;
-    machine_disk_visit(m->host, journal_text(journal, "%s/member", m->data), add_stray, &names);
+    machine_disk_visit(m->host, text_printf(journal->mem, "%s/member", m->data), add_stray, &names);
     if (wal != NULL && *wal != '\0') {
         machine_disk_visit(m->host, wal, add_stray, &names);
     } else {
-        wal = journal_text(journal, "%s/member/wal", m->data);
+        wal = text_printf(journal->mem, "%s/member/wal", m->data);
     }
-    machine_disk_visit(m->host, journal_text(journal, "%s.tmp", wal), note_any,
+    machine_disk_visit(m->host, text_printf(journal->mem, "%s.tmp", wal), note_any,
                        &has_unfinished_wal);
     buf_add_str(&names, has_unfinished_wal ? "wal.tmp\n" : "");
     return buf_cstr(&names);

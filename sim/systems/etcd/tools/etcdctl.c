@@ -187,13 +187,13 @@ const char *const *etcdctl_arguments(struct instance *instance)
     bool is_offline = c->kind == COMMAND_INSPECT;
     *PUSH(t, args) =
         is_offline ? target_tool(target, TOOL_RESTORE, t->mem) : target_etcdctl(target, t->mem);
-    *PUSH(t, args) = journal_text(t->journal, "--write-out=%s", formats[c->format]);
+    *PUSH(t, args) = text_printf(t->journal->mem, "--write-out=%s", formats[c->format]);
     if (!is_offline) {
-        *PUSH(t, args) = journal_text(t->journal, "--dial-timeout=%ds", ETCDCTL_TIMEOUT_S);
-        *PUSH(t, args) = journal_text(t->journal, "--command-timeout=%ds", ETCDCTL_TIMEOUT_S);
+        *PUSH(t, args) = text_printf(t->journal->mem, "--dial-timeout=%ds", ETCDCTL_TIMEOUT_S);
+        *PUSH(t, args) = text_printf(t->journal->mem, "--command-timeout=%ds", ETCDCTL_TIMEOUT_S);
     }
     if (!is_offline && c->has_password) {
-        *PUSH(t, args) = journal_text(t->journal, "--user=%s", instance->app->user);
+        *PUSH(t, args) = text_printf(t->journal->mem, "--user=%s", instance->app->user);
     }
     ARRAY_EACH (word, e->words) {
         *PUSH(t, args) = *word;
@@ -324,7 +324,7 @@ int64_t etcdctl_ended(struct instance *instance)
         c->due_ns = c->ended_ns;
     }
     if (process->panic.len > 0 || process->crash.signal != 0) {
-        c->panic = journal_copy(journal, slice_str(app_process_tail(process)));
+        c->panic = text_copy(journal->mem, app_process_tail(process));
     }
     if (e->follow_up != NULL) {
         e->follow_up(e);

@@ -1,6 +1,7 @@
 /* Draws the commands with which an administrator disturbs the users of the other instances. Each
  * change is undone by the next command, so these users are permitted most of the time. A user is
  * expected to have a role of the same name, with write permission for LOAD_KEY_PREFIX. */
+#include "base/text.h"
 #include "etcdctl.h"
 
 #define PREFIX_END "load."
@@ -130,7 +131,7 @@ static void set_password(struct etcdctl *e)
     begin(e, METHOD_USER_CHANGE_PASSWORD, "user passwd", 1);
     etcdctl_add(e, "--interactive=false");
     e->instance->process.input =
-        slice_str(journal_text(timeline_of(e)->journal, "%s\n", colon + 1));
+        slice_str(text_printf(timeline_of(e)->journal->mem, "%s\n", colon + 1));
 }
 
 void etcdctl_auth(struct etcdctl *e)

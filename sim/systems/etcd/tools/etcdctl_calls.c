@@ -65,8 +65,8 @@ static const char *endpoint_of(struct timeline *t, const char *dialed)
             return t->members[i].spec->client_url;
         }
     }
-    return journal_shared(
-        t->journal, slice_str(journal_text(t->journal, "http://%s:%d", url.host, (int)url.port)));
+    return journal_shared(t->journal, slice_str(text_printf(t->journal->mem, "http://%s:%d",
+                                                            url.host, (int)url.port)));
 }
 
 static bool is_listed(const struct call_log *log, const char *endpoint)

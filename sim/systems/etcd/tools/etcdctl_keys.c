@@ -1,5 +1,6 @@
 /* Draws the commands of etcdctl for keys, each with the request that it stands for. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "etcdctl.h"
 #include "journal/command.h"
 #include "scenario/target.h"
@@ -28,8 +29,8 @@ static const char *draw_oddity(struct etcdctl *e)
 static const char *draw_key(struct etcdctl *e)
 {
     int number = (int)rng_range(&e->rng, 1, 3);
-    return journal_text(timeline_of(e)->journal, KEY_PREFIX "%d%s", number,
-                        one_in(e, 5) ? draw_oddity(e) : "");
+    return text_printf(timeline_of(e)->journal->mem, KEY_PREFIX "%d%s", number,
+                       one_in(e, 5) ? draw_oddity(e) : "");
 }
 
 static const char *draw_value(struct etcdctl *e)
@@ -37,8 +38,8 @@ static const char *draw_value(struct etcdctl *e)
     if (one_in(e, 10)) {
         return "";
     }
-    return journal_text(timeline_of(e)->journal, "%s-%llu%s", e->instance->spec->name,
-                        (unsigned long long)++e->values, one_in(e, 3) ? draw_oddity(e) : "");
+    return text_printf(timeline_of(e)->journal->mem, "%s-%llu%s", e->instance->spec->name,
+                       (unsigned long long)++e->values, one_in(e, 3) ? draw_oddity(e) : "");
 }
 
 /* Returns the first key after all that have the prefix. */

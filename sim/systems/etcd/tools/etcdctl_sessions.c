@@ -121,7 +121,7 @@ void etcdctl_mirror(struct etcdctl *e)
     etcdctl_begin(e, COMMAND_MIRROR, METHOD_WATCH, "make-mirror");
     c->key = KEY_PREFIX;
     c->destination =
-        journal_text(t->journal, LOAD_KEY_PREFIX "mirror-%s/", e->instance->spec->name);
+        text_printf(t->journal->mem, LOAD_KEY_PREFIX "mirror-%s/", e->instance->spec->name);
     etcdctl_add(e, "--prefix=%s", c->key);
     etcdctl_add(e, "--dest-prefix=%s", c->destination);
     if (slice_starts_with(destination, "https:")) {

@@ -1,4 +1,5 @@
 /* How etcd's gRPC proxy and gateway are configured and started. */
+#include "base/text.h"
 #include "cluster/tls.h"
 #include "impl.h"
 #include "scenario/target.h"
@@ -9,8 +10,8 @@
 
 static const char *address_of(const struct instance *proxy)
 {
-    return journal_text(proxy->process.timeline->journal, "%s:%d", proxy->machine->address,
-                        PROXY_PORT);
+    return text_printf(proxy->process.timeline->journal->mem, "%s:%d", proxy->machine->address,
+                       PROXY_PORT);
 }
 
 const char *proxy_namespace(const struct instance *proxy)
@@ -18,7 +19,8 @@ const char *proxy_namespace(const struct instance *proxy)
     if (proxy->option < PROXY_NAMESPACE) {
         return NULL;
     }
-    return journal_text(proxy->process.timeline->journal, NAMESPACE_PREFIX "%s/", proxy->app->name);
+    return text_printf(proxy->process.timeline->journal->mem, NAMESPACE_PREFIX "%s/",
+                       proxy->app->name);
 }
 
 static int64_t now_ns(void *journal)
@@ -68,18 +70,18 @@ static void add_option(struct instance *proxy, struct arguments *args)
     if (proxy->option == PROXY_ORDERING) {
         *PUSH(t, *args) = "--experimental-serializable-ordering";
     } else if (proxy->option == PROXY_RESOLVER) {
-        *PUSH(t, *args) = journal_text(
-            t->journal, "--resolver-prefix=" NAMESPACE_PREFIX "%s-resolver", proxy->app->name);
-        *PUSH(t, *args) = journal_text(t->journal, "--resolver-ttl=%d", RESOLVER_TTL_S);
+        *PUSH(t, *args) = text_printf(
+            t->journal->mem, "--resolver-prefix=" NAMESPACE_PREFIX "%s-resolver", proxy->app->name);
+        *PUSH(t, *args) = text_printf(t->journal->mem, "--resolver-ttl=%d", RESOLVER_TTL_S);
     } else if (proxy->option >= PROXY_NAMESPACE) {
-        *PUSH(t, *args) = journal_text(t->journal, "--namespace=%s", proxy_namespace(proxy));
+        *PUSH(t, *args) = text_printf(t->journal->mem, "--namespace=%s", proxy_namespace(proxy));
     }
     if (proxy->option == PROXY_LEASING) {
         *PUSH(t, *args) = "--experimental-leasing-prefix=_leasing/";
     }
     for (size_t i = before; i < args->count && proxy->process.view->starts == 0; i++) {
         journal_add_row(t->journal, ROW_PLAIN, proxy->spec->name,
-                        journal_text(t->journal, "has %s", args->items[i]));
+                        text_printf(t->journal->mem, "has %s", args->items[i]));
     }
 }
 
@@ -87,13 +89,13 @@ static void add_tls(struct instance *proxy, struct arguments *args)
 {
     struct timeline *t = proxy->process.timeline;
     const struct tls_files *files = cluster_tls_proxy_files(&t->cluster);
-    *PUSH(t, *args) = journal_text(t->journal, "--cacert=%s", files->authorities);
-    *PUSH(t, *args) = journal_text(t->journal, "--cert=%s", files->certificate);
-    *PUSH(t, *args) = journal_text(t->journal, "--key=%s", files->key);
+    *PUSH(t, *args) = text_printf(t->journal->mem, "--cacert=%s", files->authorities);
+    *PUSH(t, *args) = text_printf(t->journal->mem, "--cert=%s", files->certificate);
+    *PUSH(t, *args) = text_printf(t->journal->mem, "--key=%s", files->key);
     if (proxy_serves_tls(proxy)) {
-        *PUSH(t, *args) = journal_text(t->journal, "--trusted-ca-file=%s", files->authorities);
-        *PUSH(t, *args) = journal_text(t->journal, "--cert-file=%s", files->certificate);
-        *PUSH(t, *args) = journal_text(t->journal, "--key-file=%s", files->key);
+        *PUSH(t, *args) = text_printf(t->journal->mem, "--trusted-ca-file=%s", files->authorities);
+        *PUSH(t, *args) = text_printf(t->journal->mem, "--cert-file=%s", files->certificate);
+        *PUSH(t, *args) = text_printf(t->journal->mem, "--key-file=%s", files->key);
     }
 }
 
@@ -108,16 +110,17 @@ const char *const *proxy_arguments(struct instance *proxy)
     *PUSH(t, args) = t->journal->options.target->path;
     *PUSH(t, args) = is_gateway ? "gateway" : "grpc-proxy";
     *PUSH(t, args) = "start";
-    *PUSH(t, args) = journal_text(t->journal, "--listen-addr=%s", address_of(proxy));
-    *PUSH(t, args) = journal_text(t->journal, "--endpoints=%s",
-                                  is_plain ? endpoints_of(t, members) : app_endpoints(t, members));
+    *PUSH(t, args) = text_printf(t->journal->mem, "--listen-addr=%s", address_of(proxy));
+    *PUSH(t, args) = text_printf(t->journal->mem, "--endpoints=%s",
+                                 is_plain ? endpoints_of(t, members) : app_endpoints(t, members));
     if (is_gateway) {
         /* By default the gateway avoids a member for a minute after one failed dial. */
         *PUSH(t, args) = "--retry-delay=1s";
     } else {
-        *PUSH(t, args) = journal_text(t->journal, "--advertise-client-url=%s", address_of(proxy));
-        *PUSH(t, args) = journal_text(t->journal, "--metrics-addr=http://%s:%d",
-                                      proxy->machine->address, PROXY_METRICS_PORT);
+        *PUSH(t, args) =
+            text_printf(t->journal->mem, "--advertise-client-url=%s", address_of(proxy));
+        *PUSH(t, args) = text_printf(t->journal->mem, "--metrics-addr=http://%s:%d",
+                                     proxy->machine->address, PROXY_METRICS_PORT);
         add_option(proxy, &args);
     }
     if (!is_gateway && journal_has_tls_port(t->journal)) {

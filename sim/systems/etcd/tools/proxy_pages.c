@@ -69,7 +69,7 @@ void proxy_read_page(struct instance *proxy, void (*ended)(struct task *task, vo
     const char *args[] = {"page", proxy->machine->address, page->path, page->text};
     if (proxy->page_reader == NULL) {
         proxy->page_reader =
-            task_new(t->client_host, journal_text(t->journal, "%s-page", proxy->spec->name));
+            task_new(t->client_host, text_printf(t->journal->mem, "%s-page", proxy->spec->name));
     }
     (void)task_start(proxy->page_reader, &(struct task_start){.program = &reader,
                                                               .args = args,

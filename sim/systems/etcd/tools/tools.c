@@ -2,6 +2,7 @@
 #include "etcd/tools.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/command.h"
 #include "journal/etcdctl.h"
@@ -28,7 +29,7 @@ static void report(struct instance *instance, const char *place, const char *wha
     const char *tail = app_process_tail(&instance->process);
     rule_broken(
         journal, RULE_TOOL_HANG,
-        (struct breach){.details = journal_text(journal, "%s: %s", instance->spec->name, what),
+        (struct breach){.details = text_printf(journal->mem, "%s: %s", instance->spec->name, what),
                         .instance = instance->spec->name,
                         .tail = *tail != '\0' ? tail : NULL,
                         .place = place});
@@ -41,8 +42,9 @@ static void on_slowed(struct app_process *process)
     bool has_lost_resolver =
         instance->option == PROXY_RESOLVER &&
         strstr(app_process_tail(process), err_text(ERR_ETCD_COMPACTED)) != NULL;
-    const char *place =
-        has_lost_resolver ? RESOLVER_SPINS : journal_text(journal, "%s-spins", name_of(instance));
+    const char *place = has_lost_resolver
+                            ? RESOLVER_SPINS
+                            : text_printf(journal->mem, "%s-spins", name_of(instance));
     if (!journal_has_failure(journal, rule_at(RULE_TOOL_HANG), place)) {
         report(instance, place, "never sleeps, so it would use a whole CPU");
     }
@@ -127,14 +129,15 @@ static void read_with_etcdctl(struct instance *proxy)
         target_etcdctl(t->journal->options.target, t->mem),
         "get",
         "settle",
-        journal_text(t->journal, "--endpoints=https://%s:%d", proxy->machine->address, PROXY_PORT),
-        journal_text(t->journal, "--cacert=%s", tls->authorities),
-        journal_text(t->journal, "--cert=%s", tls->certificate),
-        journal_text(t->journal, "--key=%s", tls->key),
-        password != NULL ? journal_text(t->journal, "--user=root:%s", password) : "--user="};
+        text_printf(t->journal->mem, "--endpoints=https://%s:%d", proxy->machine->address,
+                    PROXY_PORT),
+        text_printf(t->journal->mem, "--cacert=%s", tls->authorities),
+        text_printf(t->journal->mem, "--cert=%s", tls->certificate),
+        text_printf(t->journal->mem, "--key=%s", tls->key),
+        password != NULL ? text_printf(t->journal->mem, "--user=root:%s", password) : "--user="};
     if (proxy->reader == NULL) {
         proxy->reader =
-            task_new(t->client_host, journal_text(t->journal, "%s-read", proxy->spec->name));
+            task_new(t->client_host, text_printf(t->journal->mem, "%s-read", proxy->spec->name));
     }
     (void)task_start(proxy->reader, &(struct task_start){.external = true,
                                                          .args = args,
@@ -156,8 +159,9 @@ static void read_through(struct engine_event *event)
         return;
     }
     const char *words[] = {"get", "settle",
-                           journal_text(t->journal, "--endpoints=%s", proxy_url(proxy))};
-    const char *name = journal_text(t->journal, "%s-read-%zu", proxy->spec->name, proxy->reads + 1);
+                           text_printf(t->journal->mem, "--endpoints=%s", proxy_url(proxy))};
+    const char *name =
+        text_printf(t->journal->mem, "%s-read-%zu", proxy->spec->name, proxy->reads + 1);
     ctl_launch(t, name, t->settle.set, words, 3, proxy->reads++, on_read, proxy);
 }
 
@@ -181,19 +185,19 @@ static int64_t await(struct timeline *t)
 static void report_hang(struct timeline *t, struct instance *instance, int64_t waited_ns)
 {
     const char *page = proxy_next_page(instance);
-    const char *what =
-        page != NULL ? journal_text(t->journal, "has not served %s", page) : "has served no read";
+    const char *what = page != NULL ? text_printf(t->journal->mem, "has not served %s", page)
+                                    : "has served no read";
     if (instance->etcdctl != NULL) {
         const struct etcdctl_command *c = etcdctl_last(instance);
         bool is_behind = (c->kind == COMMAND_WATCH || c->kind == COMMAND_MIRROR) && !c->signaled;
         struct buf since = {.mem = t->mem};
         format_time(t->journal, c->started_ns, &since);
-        what = journal_text(t->journal, "`%s` from %ss has not %s", c->line, buf_cstr(&since),
-                            is_behind ? "caught up" : "ended");
+        what = text_printf(t->journal->mem, "`%s` from %ss has not %s", c->line, buf_cstr(&since),
+                           is_behind ? "caught up" : "ended");
     }
     report(instance, name_of(instance),
-           journal_text(t->journal, "%s, %llds after the cluster has recovered", what,
-                        (long long)(waited_ns / SEC_NS)));
+           text_printf(t->journal->mem, "%s, %llds after the cluster has recovered", what,
+                       (long long)(waited_ns / SEC_NS)));
 }
 
 static void check(struct timeline *t, int64_t waited_ns)

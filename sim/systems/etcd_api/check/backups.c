@@ -1,5 +1,6 @@
 /* Restores the backups that clients got as databases of etcd, and compares their keys with the
  * answers to Range, which the model has checked. Only for runs with one cluster epoch. */
+#include "base/text.h"
 #include "bolt/read.h"
 #include "impl.h"
 #include "journal/halt.h"
@@ -126,8 +127,8 @@ static const char *mistake_by_range(struct journal *journal, const struct backup
         const Mvccpb__KeyValue *kv = response->kvs[i];
         if (!has_version(b, kv, request->keys_only)) {
             mistake =
-                journal_text(journal, "a key of revision %lld differs from the response to %s",
-                             (long long)kv->mod_revision, call->route->client->name);
+                text_printf(journal->mem, "a key of revision %lld differs from the response to %s",
+                            (long long)kv->mod_revision, call->route->client->name);
         }
     }
     pb_free(b->mem, (ProtobufCMessage *)response);
@@ -216,8 +217,8 @@ void check_find_epoch_starts(struct journal *journal)
             mvcc_free(b.store);
         }
         if (e->first != 0 && e->bump > 0 && e->first < least) {
-            const char *what = journal_text(
-                journal,
+            const char *what = text_printf(
+                journal->mem,
                 "a cluster begins at revision %lld after a restore with --bump-revision=%lld",
                 (long long)e->first, (long long)e->bump);
             rule_broken(journal, RULE_RESTORE, (struct breach){.what = what});
@@ -263,9 +264,9 @@ void check_backups(const struct facts *facts)
         }
         const char *mistake = mistake_of(journal, i, buf_slice(&bytes));
         if (mistake != NULL) {
-            const char *text = journal_text(journal, "%s\n%s: Snapshot to %s at %s", mistake,
-                                            call->route->client->name, call->route->endpoint,
-                                            failure_time(journal, call->sent_ns));
+            const char *text = text_printf(journal->mem, "%s\n%s: Snapshot to %s at %s", mistake,
+                                           call->route->client->name, call->route->endpoint,
+                                           failure_time(journal, call->sent_ns));
             rule_broken(journal, RULE_BACKUP, (struct breach){.details = text, .call = call});
         } else {
             rule_held(journal, RULE_BACKUP);

@@ -1,6 +1,7 @@
 /* Checks the `check` lines of clients (load/load.h): their own comparisons, and what members have
  * said about their health. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/responder.h"
 #include "pb/rpc.pb-c.h"
@@ -122,8 +123,8 @@ static bool was_healthy(const struct facts *facts, const struct health *h)
 static struct failure *fail(struct journal *journal, enum rule_name rule,
                             const struct client_check *check, uint64_t members, const char *what)
 {
-    const char *text = journal_text(journal, "%s at %s: %s", check->client,
-                                    failure_time(journal, check->time_ns), what);
+    const char *text = text_printf(journal->mem, "%s at %s: %s", check->client,
+                                   failure_time(journal, check->time_ns), what);
     struct failure *failure =
         rule_broken(journal, rule, (struct breach){.details = text, .members = members});
     failure->calls.until_ns = check->time_ns;
@@ -147,9 +148,9 @@ static void check_health(const struct facts *facts, const struct client_check *c
     }
     struct failure *failure = fail(
         journal, RULE_HEALTH, check, bit(h.member),
-        journal_text(journal, "%s of %s has %s although %s", h.page,
-                     journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
-                     check->held ? illness : "it was healthy and had no such alarm"));
+        text_printf(journal->mem, "%s of %s has %s although %s", h.page,
+                    journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
+                    check->held ? illness : "it was healthy and had no such alarm"));
     if (!check->held) {
         failure->match =
             etcd_claim(journal, &(struct symptom){SYMPTOM_FAILED_HEALTH, .member = h.member,
@@ -200,7 +201,8 @@ static void check_drawn_restores(struct journal *journal)
         if (op->outcome == LOAD_OK) {
             rule_held(journal, RULE_COMMAND);
         } else {
-            const char *text = journal_text(journal, "`%s` has failed: %s", op->arg, op->result);
+            const char *text =
+                text_printf(journal->mem, "`%s` has failed: %s", op->arg, op->result);
             rule_broken(journal, RULE_COMMAND, (struct breach){.details = text, .op = op});
         }
     }

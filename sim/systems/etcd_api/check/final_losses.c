@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "journal/member_state.h"
@@ -221,10 +222,10 @@ static void check(struct journal *journal, const struct change *c)
         rule_held(journal, RULE_AUDIT_KEPT);
     } else if (journal->audit.lost[c->kind] == 1) {
         const char *kind = state_kind_name(c->kind);
-        const char *what = journal_text(
-            journal, "the %s acknowledged at %ss is lost: in the end, the %s %s is %s",
+        const char *what = text_printf(
+            journal->mem, "the %s acknowledged at %ss is lost: in the end, the %s %s is %s",
             call_method_name(c->call->method), failure_time(journal, c->call->end_ns), kind,
-            journal_copy(journal, c->name), item != NULL ? item->value : "missing");
+            text_copy_slice(journal->mem, c->name), item != NULL ? item->value : "missing");
         rule_broken(journal, RULE_AUDIT_KEPT,
                     (struct breach){.what = what, .place = kind, .call = c->call});
     }

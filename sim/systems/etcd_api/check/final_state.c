@@ -63,21 +63,22 @@ static struct failure *report(struct journal *journal, const struct state_differ
                             .origin = origin_of(journal, d)};
     switch (d->between) {
     case DIFFERS_FROM_MEMBER:
-        breach.what = journal_text(journal, "%s and %s disagree on %s", other, member, item);
-        breach.details = journal_text(journal, "%s: %s\n%s: %s", other, expected, member, found);
+        breach.what = text_printf(journal->mem, "%s and %s disagree on %s", other, member, item);
+        breach.details =
+            text_printf(journal->mem, "%s: %s\n%s: %s", other, expected, member, found);
         break;
     case DIFFERS_ON_DISK:
         breach.what =
-            journal_text(journal, "the database of %s contradicts its API on %s", member, item);
-        breach.details = journal_text(journal, "API: %s\ndatabase: %s", expected, found);
+            text_printf(journal->mem, "the database of %s contradicts its API on %s", member, item);
+        breach.details = text_printf(journal->mem, "API: %s\ndatabase: %s", expected, found);
         break;
     case DIFFERS_AFTER_RESTART:
-        breach.what = journal_text(journal, "a restart of %s has changed %s", member, item);
-        breach.details = journal_text(journal, "before: %s\nafter: %s", expected, found);
+        breach.what = text_printf(journal->mem, "a restart of %s has changed %s", member, item);
+        breach.details = text_printf(journal->mem, "before: %s\nafter: %s", expected, found);
         break;
     }
     if (d->kind == STATE_KEY) {
-        breach.key = journal_copy(journal, d->name);
+        breach.key = text_copy_slice(journal->mem, d->name);
     }
     return rule_broken(journal, rules[d->between], breach);
 }

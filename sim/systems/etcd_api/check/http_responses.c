@@ -1,5 +1,6 @@
 /* Checks whether the HTTP requests of `random-edges` have got a response. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/http_requests.h"
 
@@ -62,9 +63,9 @@ static void check_response(const struct facts *facts, const struct client_check 
         return;
     }
     const char *details =
-        journal_text(journal, "%s sent this at %s, and %s %s: %s", request->client,
-                     failure_time(journal, request->time_ns), journal->members[member].spec->name,
-                     is_silent ? "did not respond" : "closed the connection", request->text);
+        text_printf(journal->mem, "%s sent this at %s, and %s %s: %s", request->client,
+                    failure_time(journal, request->time_ns), journal->members[member].spec->name,
+                    is_silent ? "did not respond" : "closed the connection", request->text);
     struct failure *f =
         rule_broken(journal, RULE_HTTP_RESPONSE,
                     (struct breach){.details = details, .place = place, .members = bit(member)});

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/text.h"
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "pb/newer.pb-c.h"
@@ -40,9 +41,9 @@ static bool went_to_older_server(const struct journal *journal, const struct cal
 static void fail(struct journal *journal, enum rule_name rule, const struct call *call,
                  const struct call *earlier, const char *problem)
 {
-    const char *details = journal_text(journal, "%s\n%s: %s to %s at %s", problem,
-                                       call->route->client->name, call_method_name(call->method),
-                                       call->route->endpoint, failure_time(journal, call->sent_ns));
+    const char *details = text_printf(journal->mem, "%s\n%s: %s to %s at %s", problem,
+                                      call->route->client->name, call_method_name(call->method),
+                                      call->route->endpoint, failure_time(journal, call->sent_ns));
     rule_broken_once(
         journal, rule,
         (struct breach){
@@ -161,9 +162,9 @@ static void check_list(const struct changes *all, const struct call *call)
             rule_held(journal, RULE_FRESH_MEMBERS);
         } else {
             fail(journal, RULE_FRESH_MEMBERS, call, change->call,
-                 journal_text(journal, "a linearizable member list does not show the %s of %llx",
-                              call_method_name(change->call->method),
-                              (unsigned long long)change->id));
+                 text_printf(
+                     journal->mem, "a linearizable member list does not show the %s of %llx",
+                     call_method_name(change->call->method), (unsigned long long)change->id));
         }
     }
     pb_free(journal->mem, (ProtobufCMessage *)list);

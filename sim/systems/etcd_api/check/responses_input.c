@@ -1,6 +1,7 @@
 /* Gives the calls of a run to the checker of answers, with what is known of members and flags. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
 #include "journal/servers.h"
@@ -248,7 +249,7 @@ static const struct call *call_at(const struct journal *journal, uint32_t index)
 static struct failure *add_finding(struct journal *journal, const struct responses_finding *f,
                                    bool with_proof)
 {
-    struct breach breach = {.text = journal_copy(journal, slice_str(f->text)),
+    struct breach breach = {.text = text_copy(journal->mem, f->text),
                             .objection = f->objection,
                             .call = call_at(journal, f->call),
                             .earlier = call_at(journal, f->witness)};
@@ -427,8 +428,8 @@ static void add_counts(struct journal *journal, const struct responses_verdict *
     for (enum responses_check i = 0; i < RESPONSES_CHECKS; i++) {
         const struct exemption *exemption = answers_skipped_exemption(i);
         if (verdict->skipped[i] != NULL) {
-            texts[exemption_number(exemption)] = journal_text(
-                journal, "%s: %s", caveat_words(exemption->caveat), verdict->skipped[i]);
+            texts[exemption_number(exemption)] = text_printf(
+                journal->mem, "%s: %s", caveat_words(exemption->caveat), verdict->skipped[i]);
         }
     }
     rules_add(journal, &verdict->tally, texts);
@@ -456,6 +457,6 @@ void check_undecided(const struct facts *known)
         return;
     }
     const char *text =
-        journal_text(journal, "the responses could not be checked: %s", journal->undecided);
+        text_printf(journal->mem, "the responses could not be checked: %s", journal->undecided);
     rule_broken(journal, RULE_DECIDED, (struct breach){.text = text});
 }

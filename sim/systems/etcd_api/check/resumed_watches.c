@@ -3,6 +3,7 @@
  * (load/load.h). */
 #include "base/bisect.h"
 #include "base/ordered.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/attempts.h"
 #include "pb/rpc.pb-c.h"
@@ -104,15 +105,15 @@ static const char *mistake_in(const struct resumed *r, const struct op *op, stru
         /* In both cases, the run may already have failed for a known bug that explains it. */
         const struct symptom old = {SYMPTOM_OLD_EVENT, .op = op, .next = revision};
         if (revision <= last && etcd_claim(r->journal, &old).bug == NULL) {
-            return journal_text(r->journal, "has received revision %lld after revision %lld",
-                                (long long)revision, (long long)last);
+            return text_printf(r->journal->mem, "has received revision %lld after revision %lld",
+                               (long long)revision, (long long)last);
         }
         const struct symptom symptom = {SYMPTOM_GAP_AFTER_RESUMING, .op = op, .missed = missed,
                                         .next = revision};
         if (missed != 0 && etcd_claim(r->journal, &symptom).bug == NULL) {
             *gap = missed;
-            return journal_text(r->journal, "has missed the event of revision %lld",
-                                (long long)missed);
+            return text_printf(r->journal->mem, "has missed the event of revision %lld",
+                               (long long)missed);
         }
         last = revision;
     }
@@ -137,9 +138,9 @@ void check_resumed_watches(const struct facts *facts)
             revision_t gap = 0;
             const char *mistake = mistake_in(&r, op, prefix, report, &gap);
             if (mistake != NULL) {
-                const char *key = journal_copy(journal, prefix);
-                const char *text =
-                    journal_text(journal, "%s: the watch of \"%s\" %s", op->client, key, mistake);
+                const char *key = text_copy_slice(journal->mem, prefix);
+                const char *text = text_printf(journal->mem, "%s: the watch of \"%s\" %s",
+                                               op->client, key, mistake);
                 rule_broken(journal, RULE_RESUMES,
                             (struct breach){.details = text, .key = key, .missed = gap, .op = op});
                 return;

@@ -2,6 +2,7 @@
  * own, so it accepts a write that takes effect twice because its client has sent it twice, and any
  * error that the client should have overcome. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "responses/responses.h"
@@ -49,8 +50,8 @@ static bool fail(struct journal *journal, enum rule_name rule, const struct call
                  const char *verb, const char *mistake)
 {
     const char *text =
-        journal_text(journal, "%s %s a %s %s, at %s", call->route->client->name, verb,
-                     call_method_name(call->method), mistake, failure_time(journal, call->sent_ns));
+        text_printf(journal->mem, "%s %s a %s %s, at %s", call->route->client->name, verb,
+                    call_method_name(call->method), mistake, failure_time(journal, call->sent_ns));
     const struct call *before =
         call->previous != CALL_NONE ? &journal->calls.calls.items[call->previous] : NULL;
     rule_broken(journal, rule, (struct breach){.what = text, .call = call, .earlier = before});

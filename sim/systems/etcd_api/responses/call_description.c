@@ -1,5 +1,6 @@
 #include "call_description.h"
 
+#include "base/text.h"
 #include "fields.h"
 #include "verifier.h"
 
@@ -132,7 +133,7 @@ static void describe_earlier(const struct telling *s, const struct call_message 
             text = out->answer;
         } else {
             text = fields_text(scratch, message);
-            text = mem_strdup(s->mem, text, strlen(text));
+            text = text_copy(s->mem, text);
         }
         *ARRAY_PUSH(s->mem, out->earlier) =
             (struct contradicting_message){text, m->at_ns, m->received};
@@ -208,7 +209,7 @@ struct contradicting_call proof_call(const struct responses_finding *finding, ui
         struct slice error = call_bytes_read(call->answer, &(struct buf){.mem = scratch});
         out.answered_ns = call->end_ns;
         describe_earlier(s, NULL, scratch, &out);
-        out.answer = mem_strdup(s->mem, (const char *)error.ptr, error.len);
+        out.answer = text_copy_slice(s->mem, error);
     }
     out.member = out.member != NULL ? out.member : member_at(s, call, scratch);
     mem_pool_free(pool);

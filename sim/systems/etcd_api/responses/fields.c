@@ -1,5 +1,7 @@
 #include "fields.h"
 
+#include "base/text.h"
+
 #define BYTES_SHOWN 40
 #define TEXT_SHOWN  360
 
@@ -89,7 +91,7 @@ static void add_field(struct buf *out, const void *message, const ProtobufCField
             buf_printf(out, ", and %zu more", count - i);
             break;
         }
-        buf_add_str(out, i > 0 ? ", " : "");
+        buf_add_str(out, text_comma(i));
         add_value(out, field, values + i * pb_value_size(field->type));
     }
     buf_add_str(out, list ? "]" : "");

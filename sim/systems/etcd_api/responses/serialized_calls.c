@@ -7,6 +7,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/text.h"
 #include "journal/incident.h"
 
 #define NUMBERS 6
@@ -269,7 +270,7 @@ static bool read_event(struct reading *r, struct slice word)
 static const char *next_part(const struct reading *r, struct slice *parts)
 {
     struct slice part = slice_cut(parts, '\n');
-    return mem_strdup(r->mem, (const char *)part.ptr, part.len);
+    return text_copy_slice(r->mem, part);
 }
 
 /* These two ignore the kinds of incidents and the bugs that only a later version knows. */

@@ -14,6 +14,7 @@
 
 #include "arena.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "model/kv.h"
 #include "responses/responses.h"
 #include "rules/table.h"
@@ -155,7 +156,7 @@ const struct call_message *verifier_message(const struct verifier *a, const stru
 
 static inline struct slice copy_of(struct verifier *a, struct slice s)
 {
-    return slice_of(mem_strdup(a->mem, (const char *)s.ptr, s.len), s.len);
+    return slice_of(text_copy_slice(a->mem, s), s.len);
 }
 
 static inline bool is_kv(const struct exchange *x)

@@ -1,4 +1,5 @@
 /* After all clients have left, a member has to release what it held for them. */
+#include "base/text.h"
 #include "impl.h"
 #include "timeline/temporary_files.h"
 
@@ -18,8 +19,8 @@ static struct leak find_goroutine(struct auditing *a, size_t member)
     struct buf name = {.mem = a->mem};
     if (a->inspector->find_busy(buf_slice(&stacks), &name)) {
         leak.name = buf_cstr(&name);
-        leak.words = journal_text(a->journal, "has a goroutine in %.*s",
-                                  (int)(strrchr(leak.name, '/') - leak.name), leak.name);
+        leak.words = text_printf(a->journal->mem, "has a goroutine in %.*s",
+                                 (int)(strrchr(leak.name, '/') - leak.name), leak.name);
     }
     buf_fini(&stacks);
     return leak;
@@ -47,14 +48,15 @@ static struct leak find_gauge(struct auditing *a, size_t member)
                                          "etcd_debugging_mvcc_pending_events_total"};
     struct leak leak = {.is_known = auditing_run(a, AUDIT_METRICS, bit(member)) != 0};
     for (size_t i = 0; i < COUNT(gauges) && leak.is_known && leak.name == NULL; i++) {
-        const char *line = strstr(a->metrics[member], journal_text(a->journal, "\n%s ", gauges[i]));
+        const char *line =
+            strstr(a->metrics[member], text_printf(a->journal->mem, "\n%s ", gauges[i]));
         struct slice rest = slice_str(line != NULL ? line + strlen(gauges[i]) + 2 : "0");
         struct slice value = slice_cut(&rest, '\n');
         if (!slice_eq_str(value, "0")) {
-            leak.name = journal_text(a->journal, "%s%s", gauges[i],
-                                     gauge_suffix(a, member, gauges[i], value));
-            leak.words = journal_text(a->journal, "reports %s %s", gauges[i],
-                                      journal_copy(a->journal, value));
+            leak.name = text_printf(a->journal->mem, "%s%s", gauges[i],
+                                    gauge_suffix(a, member, gauges[i], value));
+            leak.words = text_printf(a->journal->mem, "reports %s %s", gauges[i],
+                                     text_copy_slice(a->journal->mem, value));
         }
     }
     return leak;
@@ -65,7 +67,7 @@ static struct leak find_file(struct auditing *a, size_t member)
     const struct temporary_file file = temporary_file_find(&a->cluster->members[member]);
     struct leak leak = {.is_known = true, .name = file.kind};
     if (file.name != NULL) {
-        leak.words = journal_text(a->journal, "has the temporary file %s", file.name);
+        leak.words = text_printf(a->journal->mem, "has the temporary file %s", file.name);
     }
     return leak;
 }
@@ -79,8 +81,8 @@ static void report(struct auditing *a, enum rule_name rule, size_t member, struc
     for (; leak.name != NULL;
          leak = rule == RULE_AUDIT_FILES ? find_file(a, member) : (struct leak){0}) {
         const char *what =
-            journal_text(a->journal, "%llds after its last client has left, %s still %s",
-                         (long long)(waited_ns / SEC_NS), name_of(a, member), leak.words);
+            text_printf(a->journal->mem, "%llds after its last client has left, %s still %s",
+                        (long long)(waited_ns / SEC_NS), name_of(a, member), leak.words);
         rule_broken(a->journal, rule,
                     (struct breach){.what = what, .place = leak.name, .members = bit(member)});
     }

@@ -1,5 +1,6 @@
 /* A session is one attempt of the audit's client at one member. */
 #include "base/assert.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "impl.h"
 #include "journal/incident.h"
@@ -62,12 +63,12 @@ static void take_note(struct session *s, const struct audit_note *note)
         }
         return;
     case AUDIT_NOTE_METRICS:
-        s->auditing->metrics[s->member] = journal_copy(journal, note->text);
+        s->auditing->metrics[s->member] = text_copy_slice(journal->mem, note->text);
         return;
     case AUDIT_NOTE_LIMITED: s->limited = true; return;
     case AUDIT_NOTE_FAILED:
         s->failed_method = note->method;
-        s->error = journal_copy(journal, note->text);
+        s->error = text_copy_slice(journal->mem, note->text);
         break;
     case AUDIT_NOTE_DONE: break;
     }
@@ -108,7 +109,7 @@ static const char *metrics_url(const struct auditing *a, const struct member_vie
         struct url url;
         if (url_parse(slice_cut(&urls, ','), &url) == 0 && !url.secure &&
             (strcmp(url.host, "0.0.0.0") == 0 || strcmp(url.host, m->host) == 0)) {
-            return journal_text(a->journal, "http://%s:%d", m->host, url.port);
+            return text_printf(a->journal->mem, "http://%s:%d", m->host, url.port);
         }
     }
     return m->client_url;
@@ -118,7 +119,7 @@ static struct session *start_session(struct auditing *a, enum audit_part part, s
 {
     struct journal *journal = a->journal;
     const struct member_view *m = &journal->members[member];
-    const char *name = journal_text(journal, "audit-%zu", ++a->sessions);
+    const char *name = text_printf(journal->mem, "audit-%zu", ++a->sessions);
     struct session *s = mem_zalloc(a->mem, 1, sizeof(*s));
     s->auditing = a;
     s->part = part;
@@ -135,15 +136,15 @@ static struct session *start_session(struct auditing *a, enum audit_part part, s
     int64_t timeout_ns = is_required ? a->timeout_ns : a->timeout_ns / 5;
     const char *args[] = {
         "audit",
-        journal_text(journal, "--name=%s", name),
-        journal_text(journal, "--part=%d", (int)part),
-        journal_text(journal, "--endpoints=%s",
-                     part == AUDIT_METRICS ? metrics_url(a, m) : m->spec->client_url),
-        journal_text(journal, "--timeout-ns=%lld", (long long)timeout_ns),
-        journal_text(journal, "--commit-ns=%lld", (long long)a->commit_ns),
-        journal_text(journal, "--beside-3-4=%d", incidents_mix_3_4(journal->incidents)),
-        journal_text(journal, "--password=%s",
-                     a->password != NULL && part != AUDIT_READ_LEARNER ? a->password : "")};
+        text_printf(journal->mem, "--name=%s", name),
+        text_printf(journal->mem, "--part=%d", (int)part),
+        text_printf(journal->mem, "--endpoints=%s",
+                    part == AUDIT_METRICS ? metrics_url(a, m) : m->spec->client_url),
+        text_printf(journal->mem, "--timeout-ns=%lld", (long long)timeout_ns),
+        text_printf(journal->mem, "--commit-ns=%lld", (long long)a->commit_ns),
+        text_printf(journal->mem, "--beside-3-4=%d", incidents_mix_3_4(journal->incidents)),
+        text_printf(journal->mem, "--password=%s",
+                    a->password != NULL && part != AUDIT_READ_LEARNER ? a->password : "")};
     const struct task_start start = {.program = &audit_program,
                                      .args = args,
                                      .arg_count = COUNT(args),
@@ -194,12 +195,12 @@ static void report_stall(struct auditing *a, const struct session *first, const 
     if (is_first) {
         sample_stacks(a, UINT64_MAX);
     }
-    const char *what = journal_text(
-        journal, "%s at %s still fails after %llds without faults: %s", rpc, name_of(a, s->member),
-        (long long)((journal_now(journal) - since_ns) / SEC_NS), s->error);
+    const char *what = text_printf(
+        journal->mem, "%s at %s still fails after %llds without faults: %s", rpc,
+        name_of(a, s->member), (long long)((journal_now(journal) - since_ns) / SEC_NS), s->error);
     if (strcmp(failed_rpc(first), rpc) != 0) {
-        details = journal_text(journal, "the first call that failed was %s: %s", failed_rpc(first),
-                               first->error);
+        details = text_printf(journal->mem, "the first call that failed was %s: %s",
+                              failed_rpc(first), first->error);
     }
     rule_broken(journal, RULE_AUDIT_RESPONDS,
                 (struct breach){.what = what,

@@ -1,6 +1,7 @@
 /* The last parts of the full audit: one member is restarted, and then all are stopped. */
 #include <signal.h>
 
+#include "base/text.h"
 #include "impl.h"
 
 #define LOOK_NS (20 * MS_NS)
@@ -28,15 +29,16 @@ static bool await_exit(struct auditing *a, const struct member *m, int64_t since
                          a->inspector->find_busy(buf_slice(&stacks), &busy);
         buf_fini(&stacks);
         sample_stacks(a, bit(m->index));
-        breach.place = has_cause ? journal_text(journal, "hangs/%s", buf_cstr(&busy)) : "hangs";
-        breach.what = journal_text(journal, "%s still runs %llds after SIGTERM", m->spec->name,
-                                   (long long)(limit_ns / SEC_NS));
+        breach.place = has_cause ? text_printf(journal->mem, "hangs/%s", buf_cstr(&busy)) : "hangs";
+        breach.what = text_printf(journal->mem, "%s still runs %llds after SIGTERM", m->spec->name,
+                                  (long long)(limit_ns / SEC_NS));
     } else if (code != 0 && code != -SIGTERM) { /* etcd sends itself the signal again */
         struct member_view view = *m->view;
-        view.last_lines = journal_copy(journal, reason_for_end(task_output(m->node, ENV_STDERR)));
+        view.last_lines =
+            text_copy_slice(journal->mem, reason_for_end(task_output(m->node, ENV_STDERR)));
         breach.place = "error";
         breach.what =
-            journal_text(journal, "%s exited with code %d after SIGTERM", m->spec->name, code);
+            text_printf(journal->mem, "%s exited with code %d after SIGTERM", m->spec->name, code);
         breach.details = logged_last(a->mem, &view, PRINTED_LINES);
     } else {
         rule_held(journal, RULE_AUDIT_STOPS);

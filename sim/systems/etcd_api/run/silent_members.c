@@ -4,6 +4,8 @@
 
 #include <strings.h>
 
+#include "base/text.h"
+
 static bool has_fault_in_force(const struct journal *journal)
 {
     ARRAY_EACH (fault, journal->faults) {
@@ -112,9 +114,9 @@ void auditing_check_silent_members(struct auditing *a)
     sample_stacks(a, UINT64_MAX);
     const bool lags = (journal->audit.unread & bit(member)) == 0;
     const char *what =
-        journal_text(journal, "%s runs without faults, and has %s for %llds", name_of(a, member),
-                     lags ? "stayed behind its leader" : "served no read",
-                     (long long)((journal_now(journal) - began_ns) / SEC_NS));
+        text_printf(journal->mem, "%s runs without faults, and has %s for %llds",
+                    name_of(a, member), lags ? "stayed behind its leader" : "served no read",
+                    (long long)((journal_now(journal) - began_ns) / SEC_NS));
     rule_broken(journal, RULE_AUDIT_RESPONDS,
                 (struct breach){.what = what,
                                 .place = lags ? "catch-up" : "silent-member",

@@ -3,6 +3,7 @@
  * Leases expire and late requests arrive while the members are read, so one reading proves nothing.
  * A difference counts if three readings in a row show the same two values: then the second reading
  * of each side lies between two of the other side, which has not changed meanwhile. */
+#include "base/text.h"
 #include "cluster/scripts.h"
 #include "impl.h"
 
@@ -115,14 +116,14 @@ const struct member_state *auditing_read_database(struct auditing *a, size_t mem
     const struct member *m = &a->cluster->members[member];
     const char *given = member_view_flag(m->view, a->cluster->flags, "data-dir");
     const char *directory =
-        journal_text(journal, "%s/member/snap", given != NULL ? given : m->data);
+        text_printf(journal->mem, "%s/member/snap", given != NULL ? given : m->data);
     struct buf file = {.mem = a->mem};
     struct buf why = {.mem = a->mem};
     /* What an injected fault has done to the file is no finding; what the member serves of it is.
      */
     if (!has_databases(a) || (a->corrupt & bit(member)) != 0 || m->view->lost_directory ||
         !machine_disk_is(m->host, DISK_IS_WELL) ||
-        machine_disk_has_damaged(m->host, journal_text(journal, "%s/db", directory)) ||
+        machine_disk_has_damaged(m->host, text_printf(journal->mem, "%s/db", directory)) ||
         machine_read_files(m->host, directory, take_piece, &file) != 0 || file.len == 0) {
         return NULL;
     }
@@ -131,8 +132,8 @@ const struct member_state *auditing_read_database(struct auditing *a, size_t mem
     buf_fini(&file);
     journal->audit.stored |= bit(member);
     if (!valid) {
-        const char *what = journal_text(journal, "the database of %s is corrupt: %s", m->spec->name,
-                                        buf_cstr(&why));
+        const char *what = text_printf(journal->mem, "the database of %s is corrupt: %s",
+                                       m->spec->name, buf_cstr(&why));
         rule_broken(journal, RULE_AUDIT_DATABASE,
                     (struct breach){.what = what, .place = "corrupt", .members = bit(member)});
         a->corrupt |= bit(member);

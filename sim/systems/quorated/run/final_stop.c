@@ -2,6 +2,7 @@
  * the connections of their clients still open. Each has to end, pass its last check and free all
  * its memory. The journal keeps the state of the members before the stop. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "quorated/run.h"
 
@@ -55,8 +56,8 @@ void quorated_final_stop(const struct phase_host *host)
          waited_ns += LOOK_NS) {
         if (waited_ns >= limit_ns) {
             const char *text =
-                journal_text(journal, "%s did not exit within %llds after SIGTERM",
-                             first_running(cluster)->spec->name, (long long)(limit_ns / SEC_NS));
+                text_printf(journal->mem, "%s did not exit within %llds after SIGTERM",
+                            first_running(cluster)->spec->name, (long long)(limit_ns / SEC_NS));
             rule_broken(
                 journal, RULE_NODE_STOPS,
                 (struct breach){.text = text, .members = bit(first_running(cluster)->index)});

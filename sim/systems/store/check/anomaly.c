@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/macros.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "journal/past_roles.h"
 #include "journal/responder.h"
 #include "store_history.h"
@@ -217,8 +218,8 @@ static const char *circumstances(const struct search *s, size_t op)
     } else if (newest != SIZE_MAX && newest != member) {
         role = " while it was not the leader";
     }
-    return journal_text(journal, "%s after %lldms", role,
-                        (long long)((call->end_ns - call->sent_ns) / MS_NS));
+    return text_printf(journal->mem, "%s after %lldms", role,
+                       (long long)((call->end_ns - call->sent_ns) / MS_NS));
 }
 
 static struct failure_origin blame_response(const struct search *s, size_t op, const char *deed)
@@ -229,7 +230,7 @@ static struct failure_origin blame_response(const struct search *s, size_t op, c
         .to_ns = call->end_ns,
         .acted_ns = call->sent_ns,
         .culprit = s->journal->members[member_of(s, op)].spec->name,
-        .why = journal_text(s->journal, "%s; it responded%s", deed, circumstances(s, op)),
+        .why = text_printf(s->journal->mem, "%s; it responded%s", deed, circumstances(s, op)),
         .members = members_of(s, op)};
 }
 
@@ -255,8 +256,8 @@ static struct failure_origin blame_stale_read(const struct search *s, const stru
         restart_ns(s, member_of(s, c->read), call_of(s, c->missed->write)->sent_ns, origin.from_ns);
     if (started_ns != NEVER_NS) {
         origin.from_ns = MAX(started_ns, origin.from_ns - 2 * SEC_NS);
-        origin.why = journal_text(s->journal, "%s; it had been restarted at %ss", origin.why,
-                                  time_of(s, started_ns));
+        origin.why = text_printf(s->journal->mem, "%s; it had been restarted at %ss", origin.why,
+                                 time_of(s, started_ns));
     }
     return origin;
 }
@@ -335,11 +336,12 @@ static void explain(const struct search *s, const struct conflict *c, struct ano
                                    s->journal->mem);
     } else {
         a->kind = ANOMALY_OF_CLUSTER;
-        a->origin = origin_between(
-            s, write, c->read,
-            journal_text(s->journal, "a value that the write at %ss had replaced came back at %s",
-                         time_of(s, call_of(s, write)->sent_ns),
-                         s->journal->members[member_of(s, c->read)].spec->name));
+        a->origin =
+            origin_between(s, write, c->read,
+                           text_printf(s->journal->mem,
+                                       "a value that the write at %ss had replaced came back at %s",
+                                       time_of(s, call_of(s, write)->sent_ns),
+                                       s->journal->members[member_of(s, c->read)].spec->name));
     }
 }
 
@@ -362,7 +364,7 @@ static const char *with_requests(const struct search *s, const char *sentence, c
             return buf_cstr(&text);
         }
         history_write_op(&text, &s->ops[next]);
-        buf_printf(&members, "%s%s", from > 0 ? ", " : "",
+        buf_printf(&members, "%s%s", text_comma(from),
                    s->journal->members[member_of(s, next)].spec->name);
         from = next + 1;
     }

@@ -1,6 +1,7 @@
 /* Looks for voters that stood still behind another member, and advanced later. The checks before a
  * relay and after the faults find a member that is still stuck, but not one that a new leader or a
  * restart has cured by then. */
+#include "base/text.h"
 #include "facts/failure_details.h"
 #include "facts/queries.h"
 #include "journal/rule_results.h"
@@ -51,8 +52,8 @@ static const struct call *missed_write(const struct facts *facts, const struct s
 static void fail(struct journal *journal, const struct standstill *s, const struct call *write)
 {
     const char *name = journal->members[s->member].spec->name;
-    const char *text = journal_text(
-        journal,
+    const char *text = text_printf(
+        journal->mem,
         "%s did not catch up within %llds\n"
         "its `status` showed no entry after %llu until %ss, although a write succeeded at %ss\n"
         "a new leader or a restart may have cured it then",

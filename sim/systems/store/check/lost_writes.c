@@ -2,6 +2,7 @@
 #include "store/lost_writes.h"
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "journal/past_roles.h"
 #include "journal/rule_results.h"
 #include "store_history.h"
@@ -157,7 +158,7 @@ static void collect_key(struct store_history *h, size_t read, const struct histo
 {
     const struct collecting *c = data;
     if (missed != NULL && h->calls.items[read]->sent_ns >= c->since_ns) {
-        *PUSH(h->journal, *c->keys) = journal_copy(h->journal, missed->key);
+        *PUSH(h->journal, *c->keys) = text_copy_slice(h->journal->mem, missed->key);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "facts/facts.h"
 #include "facts/failure_details.h"
 #include "history/value_search.h"
@@ -107,8 +108,8 @@ static const char *route_of(struct journal *journal, const struct call *call)
     if (first == call_responder(journal, call)) {
         return receiver_of(journal, call);
     }
-    return journal_text(journal, "%s, which forwarded it to %s", journal->members[first].spec->name,
-                        receiver_of(journal, call));
+    return text_printf(journal->mem, "%s, which forwarded it to %s",
+                       journal->members[first].spec->name, receiver_of(journal, call));
 }
 
 struct failure *store_history_fail(struct store_history *h, enum rule_name rule, const char *what,
@@ -121,9 +122,9 @@ struct failure *store_history_fail(struct store_history *h, enum rule_name rule,
     struct failure *failure = rule_broken(
         journal, rule,
         (struct breach){.what = what,
-                        .details = journal_text(journal, "%s\n%s had sent its request to %s",
-                                                details, op->client, route_of(journal, call)),
-                        .key = journal_copy(journal, op->key),
+                        .details = text_printf(journal->mem, "%s\n%s had sent its request to %s",
+                                               details, op->client, route_of(journal, call)),
+                        .key = text_copy_slice(journal->mem, op->key),
                         .op = op_of_call(journal, call),
                         .call = call,
                         .earlier = earlier != wrong ? h->calls.items[earlier] : NULL});
@@ -146,11 +147,12 @@ static void reject_denied_write(struct store_history *h, const struct value_sear
     const char *result =
         write->end == CALL_END_OK
             ? "\"swapped\": false"
-            : journal_text(journal, "\"%s\"",
-                           journal_copy(journal, call_bytes_read(write->answer, &error)));
-    const char *details = journal_text(
-        journal, "%s\nthe driver reported %s for it, which means that it can never take effect",
-        v->text, result);
+            : text_printf(journal->mem, "\"%s\"",
+                          text_copy_slice(journal->mem, call_bytes_read(write->answer, &error)));
+    const char *details =
+        text_printf(journal->mem,
+                    "%s\nthe driver reported %s for it, which means that it can never take effect",
+                    v->text, result);
     store_history_fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", details,
                        v->shown[0], v->shown[1])
         ->origin =
@@ -217,9 +219,9 @@ void check_store_history(const struct facts *facts)
     value_search_check(h.history, &limits, &v);
     switch (v.result) {
     case VALUE_SEARCH_ACCEPTS:
-        journal->histories =
-            journal_text(journal, "linearizable, checked by values; %u keys were read at the end",
-                         journal->tally.rules[RULE_STORE_DURABLE].held);
+        journal->histories = text_printf(
+            journal->mem, "linearizable, checked by values; %u keys were read at the end",
+            journal->tally.rules[RULE_STORE_DURABLE].held);
         rule_held(journal, RULE_STORE_LINEARIZABLE);
         break;
     case VALUE_SEARCH_REJECTS:
@@ -228,7 +230,7 @@ void check_store_history(const struct facts *facts)
         break;
     case VALUE_SEARCH_UNDECIDED:
         journal->histories = "linearizability not decided";
-        journal->undecided = journal_copy(journal, slice_str(v.text));
+        journal->undecided = text_copy(journal->mem, v.text);
         break;
     }
     history_free(h.history);

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "facts/facts.h"
 #include "facts/failure_details.h"
 #include "facts/queries.h"
@@ -41,12 +42,13 @@ void check_store_leaders(const struct facts *facts)
             continue;
         }
         const struct breach breach = {
-            .what = journal_text(journal, "two members led in term %llu",
-                                 (unsigned long long)change->term),
-            .details = journal_text(
-                journal, "%s at %ss, and %s at %ss", journal->members[first->member].spec->name,
-                failure_time(journal, first->time_ns), journal->members[change->member].spec->name,
-                failure_time(journal, change->time_ns)),
+            .what = text_printf(journal->mem, "two members led in term %llu",
+                                (unsigned long long)change->term),
+            .details = text_printf(journal->mem, "%s at %ss, and %s at %ss",
+                                   journal->members[first->member].spec->name,
+                                   failure_time(journal, first->time_ns),
+                                   journal->members[change->member].spec->name,
+                                   failure_time(journal, change->time_ns)),
             .members = bit(first->member) | bit(change->member),
             .origin = {
                 .from_ns = first->time_ns,
@@ -191,11 +193,11 @@ void check_store_status(const struct facts *facts)
         since_ns = count == 1 ? call->end_ns : since_ns;
         if (count >= LEADERLESS_WRITES && call->end_ns - since_ns >= LEADERLESS_NS) {
             const char *details =
-                journal_text(journal,
-                             "from %ss to %ss writes succeeded, but `status` showed no leader that "
-                             "they can have "
-                             "reached\nso faults that are aimed at the leader may miss it",
-                             failure_time(journal, since_ns), failure_time(journal, call->end_ns));
+                text_printf(journal->mem,
+                            "from %ss to %ss writes succeeded, but `status` showed no leader that "
+                            "they can have "
+                            "reached\nso faults that are aimed at the leader may miss it",
+                            failure_time(journal, since_ns), failure_time(journal, call->end_ns));
             rule_broken(journal, RULE_DRIVER,
                         (struct breach){.text = "the driver's `status` does not follow the leader",
                                         .details = details,
@@ -232,8 +234,8 @@ static bool has_certain_quorum(const struct journal *journal, const struct op *o
 static void fail_recovery(struct journal *journal, const char *details, const struct op *op,
                           int64_t since_ns)
 {
-    const char *what = journal_text(journal, "the store did not recover within %llds",
-                                    (long long)(journal->oracle.bound_ns / SEC_NS));
+    const char *what = text_printf(journal->mem, "the store did not recover within %llds",
+                                   (long long)(journal->oracle.bound_ns / SEC_NS));
     rule_broken(
         journal, RULE_STORE_RECOVERS,
         (struct breach){.what = what, .details = details, .op = op, .origin.from_ns = since_ns});
@@ -264,8 +266,8 @@ static void check_recovery_of(struct journal *journal, enum service service, con
             failing_since_ns = op->call_ns;
         } else if (must && op->call_ns > failing_since_ns + bound_ns && ++failed == FAILED_PROBES) {
             const char *details =
-                journal_text(journal, "no %s has succeeded since %ss; the last error: %s", name,
-                             failure_time(journal, failing_since_ns), op->result);
+                text_printf(journal->mem, "no %s has succeeded since %ss; the last error: %s", name,
+                            failure_time(journal, failing_since_ns), op->result);
             fail_recovery(journal, details, op, failing_since_ns);
             return;
         }
@@ -314,8 +316,8 @@ static void check_healthy_quorums(const struct facts *facts, bool of_reads)
         }
         counted_since_ns = failed++ == 0 ? call->sent_ns : counted_since_ns;
         if (failed >= FAILED_PROBES && call->sent_ns - counted_since_ns >= PATIENCE_NS) {
-            const char *details = journal_text(
-                journal,
+            const char *details = text_printf(
+                journal->mem,
                 "no %s has succeeded since %ss, although %s is in a quorum without faults; the "
                 "last "
                 "error: %s",

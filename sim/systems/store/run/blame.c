@@ -1,4 +1,5 @@
 /* Replaces the failures that the driver may have caused, so that the store is not blamed. */
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "scenario/driver.h"
 #include "store/run.h"
@@ -33,11 +34,11 @@ static const char *why_not_started(struct journal *journal, struct driver_record
 {
     if (journal->exits.count > 0) {
         const struct member_view *m = &journal->members[journal->exits.items[0].member];
-        return journal_text(journal,
-                            "`%s serve` exited with code %d on %s before any fault; it has to stay "
-                            "in the foreground\n%s",
-                            journal->options.target->driver->command, m->exit_code, m->spec->name,
-                            m->last_lines);
+        return text_printf(journal->mem,
+                           "`%s serve` exited with code %d on %s before any fault; it has to stay "
+                           "in the foreground\n%s",
+                           journal->options.target->driver->command, m->exit_code, m->spec->name,
+                           m->last_lines);
     }
     const char *why = "before any fault, no put succeeded whose value a get then returned";
     if (record->works && journal_can(journal, SEES_ROLES)) {
@@ -46,7 +47,7 @@ static const char *why_not_started(struct journal *journal, struct driver_record
     } else if (record->works) {
         why = "each get at one initial member was `unknown`";
     }
-    return journal_text(journal, "%s%s", why, buf_cstr(&record->last_error));
+    return text_printf(journal->mem, "%s%s", why, buf_cstr(&record->last_error));
 }
 
 void store_blame_driver(struct journal *journal, const struct platform *platform)
@@ -64,8 +65,8 @@ void store_blame_driver(struct journal *journal, const struct platform *platform
     } else if (drop_failures(journal, VERDICT_STALLED) ||
                record->answered[record->last_unanswered] == 0) {
         blame(journal, "no-response",
-              journal_text(
-                  journal,
+              text_printf(
+                  journal->mem,
                   "it left %llu requests without a response for 4s, the last of them a `%s`\n"
                   "give each request a timeout, and respond with the result \"unknown\" after it",
                   (unsigned long long)record->unanswered,

@@ -2,6 +2,7 @@
  * of some kind have failed, in all of it or at its end, their clients run again after the faults,
  * and then most have to succeed. */
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/attempts.h"
 #include "journal/rule_results.h"
 #include "store/run.h"
@@ -85,12 +86,12 @@ static void report(struct journal *journal, size_t slot, const struct doubt *d, 
     const struct scenario *s = journal->s;
     size_t group = slot / LOAD_OPS;
     const char *kind = workloads[slot % LOAD_OPS].name;
-    const char *text = journal_text(
-        journal,
-        "`%s` requests of %s kept failing in the timeline, and also without any fault\n"
-        "after %llds without faults, %zu of the last %zu still failed",
-        kind, scenario_group_name(s, group), (long long)(waited_ns / SEC_NS), d->window.failed,
-        d->window.failed + d->window.succeeded);
+    const char *text =
+        text_printf(journal->mem,
+                    "`%s` requests of %s kept failing in the timeline, and also without any fault\n"
+                    "after %llds without faults, %zu of the last %zu still failed",
+                    kind, scenario_group_name(s, group), (long long)(waited_ns / SEC_NS),
+                    d->window.failed, d->window.failed + d->window.succeeded);
     rule_broken(journal, d->has_ever_succeeded ? RULE_MOSTLY_SERVED : RULE_KIND_SERVED,
                 (struct breach){.at = group < s->load_count ? s->loads[group].at : s->probe.at,
                                 .text = text,

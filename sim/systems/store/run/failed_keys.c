@@ -2,6 +2,7 @@
  * with the longest series of failures at the end of the timeline have to be written and read. */
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "journal/attempts.h"
 #include "journal/rule_results.h"
 #include "phases/request.h"
@@ -63,9 +64,10 @@ static const struct key_use *take_worst(struct key_uses *uses)
 static void report(struct timeline *t, const struct key_use *use)
 {
     struct journal *journal = t->journal;
-    const char *text = journal_text(
-        journal, "the key %s could not be %s in the timeline, nor within %llds without faults%s",
-        use->key, use->is_put ? "written" : "read", (long long)(journal->oracle.bound_ns / SEC_NS),
+    const char *text = text_printf(
+        journal->mem,
+        "the key %s could not be %s in the timeline, nor within %llds without faults%s", use->key,
+        use->is_put ? "written" : "read", (long long)(journal->oracle.bound_ns / SEC_NS),
         buf_cstr(&t->platform->driver_record->last_error));
     rule_broken(
         journal, RULE_MOSTLY_SERVED,

@@ -1,6 +1,7 @@
 /* Reads each key that has an acknowledged write, after the store has settled and again under its
  * next leader. A key that lacks a write is read again later, to tell a loss from a stale read. */
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/call_parts.h"
 #include "journal/rule_results.h"
 #include "pb/rpc.pb-c.h"
@@ -46,7 +47,7 @@ static struct key_list written_keys(struct journal *journal)
         uint64_t hash = hash64(put->key.data, put->key.len, 0);
         if (map_get(&seen, hash) == NULL) {
             map_put(&seen, hash, journal);
-            *PUSH(journal, keys) = journal_copy(journal, pb_slice(put->key));
+            *PUSH(journal, keys) = text_copy_slice(journal->mem, pb_slice(put->key));
         }
         pb_free(journal->mem, request);
     }
@@ -108,7 +109,7 @@ static bool read_keys(const struct phase_host *host, struct key_list keys, uint6
     *all = (struct final_reads){
         .timeline = t, .via = via, .keys = keys, .progress_ns = journal_now(journal)};
     for (size_t i = 0; i < READERS; i++) {
-        const char *name = journal_text(journal, "final.%zu", ++journal->examination.readers);
+        const char *name = text_printf(journal->mem, "final.%zu", ++journal->examination.readers);
         all->readers[i] =
             (struct key_reader){.all = all,
                                 .task = task_new(t->client_host, name),
@@ -123,8 +124,8 @@ static bool read_keys(const struct phase_host *host, struct key_list keys, uint6
         journal->stopping = false;
         phase_advance(host, all->progress_ns + journal->oracle.bound_ns + OP_TIMEOUT_NS);
         if (all->done == before && journal_goes_on(journal)) {
-            const char *text = journal_text(
-                journal, "%zu of %zu keys cannot be read after all faults have ended%s",
+            const char *text = text_printf(
+                journal->mem, "%zu of %zu keys cannot be read after all faults have ended%s",
                 all->keys.count - all->done, all->keys.count,
                 buf_cstr(&t->platform->driver_record->last_error));
             rule_broken(journal, RULE_STORE_RECOVERS,

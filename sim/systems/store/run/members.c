@@ -1,5 +1,6 @@
 /* The addresses, IDs and environment variables of the members of a store. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "scenario/driver.h"
 #include "store/run.h"
 
@@ -12,7 +13,7 @@ void store_prepare(struct journal *journal, struct platform *platform)
         struct member_spec *spec = &journal->s->members[i];
         if (spec->startable) {
             spec->client_url =
-                journal_text(journal, "http://%s:%d", spec->host, DRIVER_CLIENT_PORT);
+                text_printf(journal->mem, "http://%s:%d", spec->host, DRIVER_CLIENT_PORT);
         }
     }
 }

@@ -8,6 +8,7 @@
  * that a follower has caught up. If the voters are not known, a member that has responded to
  * nothing since its last start makes the run undecided. */
 #include "base/macros.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "phases/examination.h"
 #include "phases/request.h"
@@ -53,8 +54,8 @@ static void require_own_response(const struct phase_host *host, struct final_req
     if (has_responded(t, member)) {
         rule_held(journal, RULE_KIND_SERVED);
     } else if (store_has_settled(t)) {
-        const char *text = journal_text(
-            journal,
+        const char *text = text_printf(
+            journal->mem,
             "%s has served no request itself since its start, not even within %llds after the "
             "timeline\n"
             "it may never have joined; if it is a follower that refuses requests, let the driver "

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "parse.h"
 
 static void test_an_alias_is_the_value_of_its_anchor(void **state)
@@ -37,7 +38,7 @@ static void test_aliases_of_aliases_are_bounded(void **state)
     for (int i = 1; i < 10; i++) {
         buf_printf(&text, "a%d: &a%d [", i, i);
         for (int k = 0; k < 10; k++) {
-            buf_printf(&text, "%s*a%d", k > 0 ? ", " : "", i - 1);
+            buf_printf(&text, "%s*a%d", text_comma(k), i - 1);
         }
         buf_add_str(&text, "]\n");
     }

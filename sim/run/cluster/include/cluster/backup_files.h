@@ -25,6 +25,5 @@ bool backup_note_snapshot(struct journal *journal, struct snapshot_taken snapsho
  * machine, or NULL. */
 struct left_files backup_files_find(struct journal *journal, struct machine *machine,
                                     struct member *m, const char *directory);
-bool path_has_suffix(const char *path, const char *suffix);
 
 #endif

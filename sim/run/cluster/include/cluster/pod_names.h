@@ -2,6 +2,7 @@
 #ifndef CLUSTER_POD_NAMES_H
 #define CLUSTER_POD_NAMES_H
 
+#include "base/text.h"
 #include "cluster/cluster.h"
 
 #define POD_ADDRESSES 252 /* of one node; then they are used again, as by the host-local plugin */
@@ -9,7 +10,8 @@
 /* Returns the n-th address that pods of this member get. */
 static inline const char *member_pod_address(const struct member *m, unsigned n)
 {
-    return journal_text(m->cluster->journal, "10.244.%zu.%u", m->index + 1, 2 + n % POD_ADDRESSES);
+    return text_printf(m->cluster->journal->mem, "10.244.%zu.%u", m->index + 1,
+                       2 + n % POD_ADDRESSES);
 }
 
 struct pod_names {

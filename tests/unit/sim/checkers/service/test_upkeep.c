@@ -3,6 +3,7 @@
 #include "support/changed.h"
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "checkers/service/impl.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/command.h"
@@ -77,8 +78,8 @@ static void name_other_member_in_status(struct engine_event *event)
     struct journal *journal = run_of(event)->journal;
     struct call *call = last_call(journal, METHOD_STATUS);
     Etcdserverpb__StatusResponse *response = call_response(call, journal->mem);
-    response->errors[0] = pb_string(journal_text(journal, "memberID:%llu alarm:NOSPACE ",
-                                                 (unsigned long long)journal->members[0].id));
+    response->errors[0] = pb_string(text_printf(journal->mem, "memberID:%llu alarm:NOSPACE ",
+                                                (unsigned long long)journal->members[0].id));
     replace_answer(journal, call, response);
 }
 

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "cluster/cluster.h"
 #include "disk/fault.h"
 #include "host/host.h"
@@ -189,8 +190,8 @@ static void test_removed_member_is_added_again_on_its_machine(void **state)
     struct fixture *f = *state;
     struct member *m = &f->cluster.members[2];
     const member_id_t old = m->view->id;
-    const char *const words[] = {"member", "remove",
-                                 journal_text(f->cluster.journal, "%llx", (unsigned long long)old)};
+    const char *const words[] = {
+        "member", "remove", text_printf(f->cluster.journal->mem, "%llx", (unsigned long long)old)};
     f->busy = true;
     assert_true(
         cluster_command(&f->cluster, f->client, 3, words, 3, slice_str(""), client_ended, f));
@@ -222,7 +223,7 @@ static void test_vote_of_an_ended_member_is_missed_only_if_the_informed_voter_la
     struct oracle_config old = views[0].config;
     const char *const words[] = {
         "member", "remove",
-        journal_text(f->cluster.journal, "%llx", (unsigned long long)views[2].id)};
+        text_printf(f->cluster.journal->mem, "%llx", (unsigned long long)views[2].id)};
     f->busy = true;
     assert_true(
         cluster_command(&f->cluster, f->client, 3, words, 3, slice_str(""), client_ended, f));

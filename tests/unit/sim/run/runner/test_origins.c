@@ -1,6 +1,7 @@
 /* Whom the Raft messages of a stall blame. Each test gives a finished run a stall and messages. */
 #include "support/told.h"
 
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "rafthttp/message_log.h"
 
@@ -55,7 +56,7 @@ static void assert_culprit(struct stall *s, const char *words)
         journal, RULE_SERVED,
         (struct breach){.text = "stalled", .place = "writes", .origin.from_ns = journal->zero_ns});
     run_tell(s->f.run, "test", false, &s->f.told);
-    assert_told(&s->f, journal_text(journal, "\nculprit: %s", words));
+    assert_told(&s->f, text_printf(journal->mem, "\nculprit: %s", words));
 }
 
 static void test_a_voter_that_ignores_a_candidate_is_blamed(void **state)

@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "disk/fault.h"
 #include "env/state_hash.h"
 #include "pb/rpc.pb-c.h"
@@ -18,7 +19,7 @@ static void capitalize(char *text)
 
 static char *in_capitals(struct journal *journal, const char *text)
 {
-    char *copy = mem_strdup(journal->mem, text, strlen(text));
+    char *copy = text_copy(journal->mem, text);
     capitalize(copy);
     return copy;
 }

@@ -1,5 +1,7 @@
 #include "guest.h"
 
+#include "base/text.h"
+
 struct guest guest_new(const char *path, uint64_t seed)
 {
     const struct world_options options = world_options_default(seed);
@@ -28,7 +30,7 @@ void guest_start(struct guest *guest, const char *steps)
     size_t count = 1;
     for (struct slice rest = slice_str(steps); rest.len > 0; rest = slice_from(rest, 1)) {
         struct slice step = slice_cut(&rest, ',');
-        args[count++] = mem_strdup(world_mem(guest->world), (const char *)step.ptr, step.len);
+        args[count++] = text_copy_slice(world_mem(guest->world), step);
     }
     const struct node_start start = {.args = args, .arg_count = count};
     assert_int_equal(native_start(guest->node, guest->program, &start), 0);

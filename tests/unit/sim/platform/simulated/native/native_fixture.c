@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/fmt.h"
+#include "base/text.h"
 
 int64_t short_stuck_ns(void)
 {
@@ -53,8 +54,7 @@ struct node *start_guest(struct fixture *f, struct host *host, const char *comma
     struct node_start start = {.args = args, .arg_count = 1, .input = slice_str("some input")};
     for (struct slice rest = slice_str(command); rest.len > 0;) {
         struct slice word = slice_cut(&rest, ' ');
-        args[start.arg_count++] =
-            mem_strdup(mem_pool_mem(f->pool), (const char *)word.ptr, word.len);
+        args[start.arg_count++] = text_copy_slice(mem_pool_mem(f->pool), word);
     }
     struct node *node = node_new(host, command);
     assert_int_equal(native_start(node, f->program, &start), 0);

@@ -3,6 +3,7 @@
 #ifndef TEST_JOURNALS_H
 #define TEST_JOURNALS_H
 
+#include "base/text.h"
 #include "etcd/log.h"
 #include "etcd_bugs/recognise.h"
 #include "etcd_bugs/table.h"
@@ -52,7 +53,7 @@ static inline void restarts(size_t member)
 
 static inline void logs(size_t member, const char *message, const char *fields)
 {
-    const char *line = journal_text(journal, "{\"msg\":\"%s\"%s}\n", message, fields);
+    const char *line = text_printf(journal->mem, "{\"msg\":\"%s\"%s}\n", message, fields);
     incidents_note_log(journal, member, slice_str(line));
 }
 
@@ -110,8 +111,8 @@ static inline void begin(const char *version)
     call_log_init(&journal->calls, mem, now_ns, NULL);
     client = call_log_client(&journal->calls, "c", SOURCE_COMMAND);
     for (size_t i = 0; i < 3; i++) {
-        specs[i] = (struct member_spec){.name = names[i],
-                                        .client_url = journal_text(journal, "http://%s", names[i])};
+        specs[i] = (struct member_spec){
+            .name = names[i], .client_url = text_printf(journal->mem, "http://%s", names[i])};
         journal->members[i] = (struct member_view){.spec = &specs[i], .index = i, .id = 0xa + i};
         starts(i);
     }

@@ -1,4 +1,5 @@
 /* The known bugs by which members of etcd diverge, or lose what they have applied. */
+#include "base/text.h"
 #include "journal/divergence.h"
 #include "journals.h"
 
@@ -106,7 +107,7 @@ static void shows_the_put_at(const char *member, int revision)
     at(now + MS_NS);
     called = member;
     ok(METHOD_RANGE, A, revision,
-       journal_text(journal, "'kvs':[{" A ",'value':'aaaa','mod_revision':%d}]", revision));
+       text_printf(journal->mem, "'kvs':[{" A ",'value':'aaaa','mod_revision':%d}]", revision));
     called = "n1";
 }
 
@@ -225,7 +226,7 @@ static void loses_a_write_of_an_alarm(size_t restarted, const char *error)
     restarts(restarted);
     ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
     at(now);
-    logs(1, "failed to apply request", journal_text(journal, ",\"error\":\"%s\"", error));
+    logs(1, "failed to apply request", text_printf(journal->mem, ",\"error\":\"%s\"", error));
     lags(1, 0, 2);
     called = "http://n2";
     ok(METHOD_RANGE, A, 2, "");

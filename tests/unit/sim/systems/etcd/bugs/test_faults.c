@@ -1,4 +1,5 @@
 /* The known bugs by which members of etcd exit or stall, except those in test_disks.c. */
+#include "base/text.h"
 #include "journals.h"
 
 static void set_flag(struct flag_list *flags, const char *name, const char *value)
@@ -165,7 +166,7 @@ static void starts_with_removed_id(const char *id)
 {
     logs(1, "removed member", ",\"removed-remote-peer-id\":\"c\"");
     at(S(1));
-    logs(2, "starting local member", journal_text(journal, ",\"local-member-id\":\"%s\"", id));
+    logs(2, "starting local member", text_printf(journal->mem, ",\"local-member-id\":\"%s\"", id));
     journal->members[0].published = journal->members[1].published = true;
     at(S(30));
 }

@@ -20,6 +20,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "etcd/log.h"
 #include "journal/incident.h"
 #include "journal/journal.h"
@@ -72,7 +73,7 @@ static void parse_meanings(char *words)
 
 static struct meaning *find(const char *sign, const char *name, bool any_number, uint64_t number)
 {
-    const char *word = journal_text(journal, "%s%s", sign, name);
+    const char *word = text_printf(journal->mem, "%s%s", sign, name);
     for (struct meaning *m = expected.items; m != NULL && m < expected.items + expected.count;
          m++) {
         if (strcmp(m->name, word) == 0 && (any_number || m->number == number)) {

@@ -144,16 +144,18 @@ endfunction()
 
 # quorate_python_tests(SCRIPT JOB [QUICK class...] [INTEGRATION class...] [SLOW class...] [EXTENDED class...]
 #                      [ARGS word...])
-# Declares a test for each `class NAME(Case)` of a script, which gets `quorate`, ARGS and NAME as its arguments. The
-# tests belong to JOB, except those named after QUICK, INTEGRATION, SLOW and EXTENDED. CI does not run the job `extended`.
+# Declares a test for each class of a script whose last base is BaseCase, Case or TestCase. The script gets `quorate`,
+# ARGS and the class as its arguments. A class that is itself named Case only holds helpers.
+# The tests belong to JOB, except those named after QUICK, INTEGRATION, SLOW and EXTENDED.
 function(quorate_python_tests script job)
     cmake_parse_arguments(T "" "" "QUICK;INTEGRATION;SLOW;EXTENDED;ARGS" ${ARGN})
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
-    file(STRINGS ${script} classes REGEX "^class [A-Za-z0-9]+\\(Case\\):")
+    file(STRINGS ${script} classes REGEX "^class [A-Za-z0-9]+\\(.*Case\\):")
+    list(TRANSFORM classes REPLACE "class ([A-Za-z0-9]+).*" "\\1")
+    list(REMOVE_ITEM classes Case)
     if(NOT classes)
-        message(FATAL_ERROR "${script} has no `class NAME(Case):`, so none of its tests would run")
+        message(FATAL_ERROR "${script} has no `class NAME(BaseCase):`, so none of its tests would run")
     endif()
-    list(TRANSFORM classes REPLACE "class (.*)\\(Case.*" "\\1")
     string(REGEX REPLACE "^runs\\.py$|py$" "" prefix ${script})
     foreach(class ${classes})
         set(how ${job})

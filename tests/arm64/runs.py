@@ -8,12 +8,14 @@ import shlex
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+from support.case import QUORATE, BaseCase
+
 VM = pathlib.Path(__file__).resolve().with_name("vm")
-EMULATED, HOST = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
+HOST = pathlib.Path(sys.argv.pop(1)).resolve()
 ONE_MEMBER = "version: 2\nscenario: short\nmembers: 1\nboot: quick\n"
 
 
@@ -22,13 +24,10 @@ def json_in(output):
     return json.loads(next(line for line in output.splitlines() if line.startswith("{")))
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Case(BaseCase):
     def emulated(self, *commands, machine=()):
         """Boots one machine, and returns the output of each command, which is (exit code, words of quorate)."""
-        script = "".join(f"{shlex.quote(str(EMULATED))} {words}; echo \"== exit $?\"\n" for _, words in commands)
+        script = "".join(f"{shlex.quote(str(QUORATE))} {words}; echo \"== exit $?\"\n" for _, words in commands)
         output = subprocess.run([VM, *machine, "bash", "-c", script], cwd=self.dir, stdout=subprocess.PIPE, text=True).stdout
         outputs, rest = [], output
         for code, words in commands:
@@ -39,9 +38,7 @@ class Case(unittest.TestCase):
         return outputs
 
     def on_host(self, code, words):
-        done = subprocess.run([HOST, *words.split()], cwd=self.dir, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout
+        return self.execute([HOST, *words.split()], code)
 
 
 class SelfCheck(Case):
@@ -87,7 +84,7 @@ class Pauses(Case):
         source = VM.parents[1] / "simulated/applications/pauses.go"
         subprocess.run(["go", "build", "-o", "pauses", source], cwd=self.dir, check=True,
                        env={**os.environ, "GOARCH": "arm64", "CGO_ENABLED": "0"})
-        subprocess.run([VM, source.with_suffix(".py"), EMULATED, "pauses"], cwd=self.dir, check=True)
+        subprocess.run([VM, source.with_suffix(".py"), QUORATE, "pauses"], cwd=self.dir, check=True)
 
 
 class ResultsFiles(Case):

@@ -3,12 +3,16 @@ advice.py QUORATE [--with=tls+password+status] [TEST]."""
 import concurrent.futures
 import json
 import os
+import pathlib
 import re
 import sys
 import time
 import unittest
 
-from operating import CORRUPT, FAILS_COMMANDS, QUORATE, VARIANT, Case
+from operating import CORRUPT, FAILS_COMMANDS, VARIANT, Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE
 
 
 def hide_free_pages(files):

@@ -1,15 +1,19 @@
 """The checkup's diagnosis of states that the simulator cannot produce, and the checks in its steps, on real etcd:
 diagnosis.py QUORATE [--with=tls+password] [TEST]."""
 import json
+import pathlib
 import shutil
 import socket
 import sys
 import unittest
 
-from operating import HERE, QUORATE, READ_COPY, Case
+from operating import HERE, READ_COPY, Case
 
 sys.path.insert(0, str(HERE.parents[1] / "simulated/etcd"))
 from diagnosis_score import EVIDENCE, score
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE
 
 
 class Starts(Case):
@@ -81,7 +85,7 @@ class Copies(Case):
         super().configure(name)
         self.flags[name]["snapshot-count"] = 2
 
-    def read(self, damage):
+    def read_copy(self, damage):
         shutil.rmtree(self.dir / "copy", ignore_errors=True)
         damage(shutil.copytree(self.dir / "ann", self.dir / "copy", ignore=shutil.ignore_patterns("*.tmp")) / "member")
         done = self.shell(f"'{READ_COPY}' copy --keys-only")
@@ -119,20 +123,20 @@ class Copies(Case):
         self.wait_for("ls ann/member/snap/*.snap")
         self.processes["ann"].terminate()  # unlike SIGKILL, this lets etcd write all that it has
         self.processes["ann"].wait(120)
-        self.assertEqual(self.read(lambda member: None), (self.keys, ""))
+        self.assertEqual(self.read_copy(lambda member: None), (self.keys, ""))
         for damage, words in ((corrupt_wal, "could not apply the WAL; this is from the database alone"),
                               (lambda member: shutil.rmtree(member / "wal"), "could not apply the WAL; this is from the database alone"),
                               (cut_record, "could not apply the end of the WAL"),
                               (cut_applied_writes, "could not apply the end of the WAL"),
                               (lambda member: overwrite(member / "snap/db", 16, 4112), "from the WAL alone")):
-            keys, warnings = self.read(damage)
+            keys, warnings = self.read_copy(damage)
             self.assertEqual(keys, self.keys)
             self.assertIn(words, warnings)
             self.assertNotIn("timed out", warnings)
 
 
 class Guards(Case):
-    def refusal(self, steps, words):
+    def refused(self, steps, words):
         [step] = [step for step in steps if words in step["text"]]
         done = self.shell(step["commands"])
         self.assertEqual((done.returncode != 0, "ok" in done.stdout.split()), (True, False), done.stdout)
@@ -147,25 +151,25 @@ class Guards(Case):
         (self.dir / "rancher/server").mkdir(parents=True)
         for directory, words in ("rancher", "is not the data directory"), ("cy", "Stop: it still holds revision"):
             self.variables["DATA_DIR_CY"] = directory
-            self.assertIn(words, self.refusal(finding["steps"], "can do without its data"))
+            self.assertIn(words, self.refused(finding["steps"], "can do without its data"))
 
     def test_steps_stop_if_a_member_holds_something_else_than_they_assume(self):
         self.wait_for(f"grep -q {self.keys[-1]} cy/member/snap/db")
         self.stop("cy")
         self.put("ann")
         start, replacement = (self.steps("cy is unreachable", condition) for condition in (None, "Only if the machine"))
-        self.assertIn("Stop: it still holds revision", self.refusal(replacement, "can do without its data"))
+        self.assertIn("Stop: it still holds revision", self.refused(replacement, "can do without its data"))
         self.assert_a_distribution_gets_the_same_check()
         (self.dir / "cy").rename(self.dir / "unmounted")
-        self.assertIn("No such file", self.refusal(start, "start etcd"))
+        self.assertIn("No such file", self.refused(start, "start etcd"))
         (self.dir / "unmounted").rename(self.dir / "cy")
         for act in self.wipe, self.start, lambda name: self.etcdctl(name, "endpoint health"):
             for name in "ann", "bob":
                 act(name)
-        self.assertIn("Stop: the cluster has gone back to revision 1", self.refusal(start, "start etcd"))
+        self.assertIn("Stop: the cluster has gone back to revision 1", self.refused(start, "start etcd"))
         for log in self.dir.glob("files/*/log"):
             log.unlink()
-        self.assertIn("Stop: it holds revision 4, and the cluster only 1", self.refusal(self.steps("cy is unreachable"), "start etcd"))
+        self.assertIn("Stop: it holds revision 4, and the cluster only 1", self.refused(self.steps("cy is unreachable"), "start etcd"))
 
 
 unittest.main()

@@ -1,10 +1,15 @@
 """The shorter procedures that `checkup` prints work on real etcd. CI runs only a variant of one; `variants` runs all:
 maintenance.py QUORATE [--with=tls+password+status] [TEST]."""
 import json
+import pathlib
 import re
+import sys
 import unittest
 
-from operating import NOSPACE, QUORATE, VARIANT, Case
+from operating import NOSPACE, VARIANT, Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE
 
 
 class Replacement(Case):

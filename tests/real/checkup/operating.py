@@ -9,12 +9,13 @@ import subprocess
 import sys
 import tempfile
 import time
-import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
 from cluster import free_ports
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 # Any of tls, password and status (the checkup gets no other file), joined by +. No command is made to fail then.
 VARIANT = set(sys.argv.pop(1)[len("--with="):].split("+")) if sys.argv[1:] and sys.argv[1].startswith("--with=") else set()
 # Only `./dev test --all` makes each command of a step fail. CI follows the steps once, and checkup_runbook.py interrupts them.
@@ -41,7 +42,7 @@ def contains(file, keys):
         return all(data.find(key.encode()) >= 0 for key in keys)
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     names = "ann", "bob", "cy"
     has_units = True  # otherwise the steps describe in words how to stop and start etcd
     has_wal_dirs = False
@@ -49,8 +50,7 @@ class Case(unittest.TestCase):
     accepted = "disk-latency,peer-latency,timeouts,leader-changes,clock-skew,volatile-data,logged-errors,restart-loop"
 
     def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
+        super().setUp()
         for directory in "tools", "failed", "collecting":
             (self.dir / directory).mkdir()
         (self.dir / "collecting/etcdctl").symlink_to(HERE / "impatient-etcdctl")

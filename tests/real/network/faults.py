@@ -11,7 +11,6 @@ import trials
 from trials import (BLACK_HOLE, CLOSED_PORT, CRASH, FORGOTTEN, NO_WAY_BACK, NO_WAY_THERE, PARTITION, PAUSE,
                     PORT_OF_REPLIES, POWER_OFF, RATE, REJECT, REJECT_REPLIES, RESET, Trial, loss)
 
-Case = unittest.TestCase
 SILENT = range(2)  # an exchange may have been under way
 GOES_ON = range(3, sys.maxsize)
 
@@ -67,7 +66,7 @@ TRIALS = {
 }
 
 
-class Kernel(Case):
+class Kernel(unittest.TestCase):
     def check(self, record, expected):
         self.assertIn(record.exchanges(), expected.exchanges)
         self.assertEqual(record.errors(record.beginning, record.ending), expected.errors)

@@ -1,8 +1,12 @@
 """Checks a run on real processes that is meant to fail, in a way that holds on a busy machine."""
+import pathlib
 import re
+import sys
 
-EXIT_CODES = {"unsafe": 1, "unmet": 7}
-UNDECIDED = 6
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNDECIDED, UNMET, UNSAFE
+
+EXIT_CODES = {"unsafe": UNSAFE, "unmet": UNMET}
 
 
 def assert_fails(case, verdict, fingerprint, *words):

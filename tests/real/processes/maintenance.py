@@ -49,7 +49,7 @@ flags: {corrupt-check-time: 1h, initial-corrupt-check: true, enable-lease-checkp
             'ctl: migrate --data-dir data, program: new, host: n1, '
             'expect: {stdout: "etcdutl migrate --data-dir data in machine-1\\n"}', head="settle: none")
         self.quorate("run", file, "--on", "etcd", "--program", f"new={self.release('3.6.14', 'etcdctl', 'etcdutl')}",
-                     ETCDCTL_ENDPOINTS="of the user")
+                     env=self.env | {"ETCDCTL_ENDPOINTS": "of the user"})
 
 
 class Members(Case):

@@ -85,7 +85,7 @@ class Namespaces(Case):
         with subprocess.Popen(command, cwd=self.dir, env=self.env, user=self.user, text=True, stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
             endpoints = next(line for line in runner.stdout if "ETCDCTL_ENDPOINTS=" in line).split("=")[1].strip()
-            self.assertEqual(self.start(["quoratectl", "put", "a", "1", "--endpoints", endpoints, PATIENT], 0), "OK\n")
+            self.assertEqual(self.execute(["quoratectl", "put", "a", "1", "--endpoints", endpoints, PATIENT]), "OK\n")
             pids = descendants(runner.pid)
             namespaces = {os.readlink(f"/proc/{pid}/ns/net") for pid in pids}
             ends = [os.pidfd_open(pid) for pid in pids]
@@ -98,7 +98,7 @@ class Namespaces(Case):
 
 class Proxy(Case):
     def confined(self, file, *words, code=0):
-        return self.start([*CONFINED, "quorate", "run", file, "--on", "quorated", *words], code)
+        return self.execute([*CONFINED, "quorate", "run", file, "--on", "quorated", *words], code)
 
     def test_a_partition_has_a_caveat_that_says_how_to_allow_namespaces(self):
         self.assertNotIn("instant-heal", caveats(self.confined(write(self, PUT), "--json")))

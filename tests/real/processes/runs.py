@@ -6,16 +6,17 @@ import ctypes
 import errno
 import json
 import os
-import shutil
+import pathlib
 import signal
 import socket
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 PATIENT = "--command-timeout=60s"
 
 
@@ -29,26 +30,16 @@ def forbid_seccomp():
     assert library.seccomp_load(rules) == 0
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        self.dir = tempfile.mkdtemp()
-        self.addCleanup(shutil.rmtree, self.dir)
-        self.env = dict(os.environ, TMPDIR=self.dir)
+        super().setUp()
+        self.env["TMPDIR"] = str(self.dir)
 
     def tearDown(self):
         self.assertEqual([name for name in os.listdir(self.dir) if "quorate-run" in name], [])
 
     def scenario(self, *steps, members="[n1]", head="", name="own"):
-        with open(os.path.join(self.dir, name + ".yaml"), "w") as file:
-            file.write(f"version: 1\nscenario: {name}\nmembers: {members}\nsettle: 2m\n{head}\ntimeline:\n")
-            file.writelines(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps)
-        return name + ".yaml"
-
-    def quorate(self, *words, code=0, typed="", before=None):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, env=self.env, input=typed, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, preexec_fn=before)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout
+        return self.write_scenario(f"members: {members}\nsettle: 2m\n{head}", "at: 0s", *steps, name=name, version=1)
 
 
 class Commands(Case):
@@ -66,11 +57,11 @@ class Commands(Case):
 
     def test_without_seccomp_only_faults_of_disks_are_refused(self):
         file = self.scenario("power-off: n1", "disk: {member: n1, stall: true}")
-        said = self.quorate("run", file, "--on", "quorated", code=2, before=forbid_seccomp)
+        said = self.quorate("run", file, "--on", "quorated", code=2, preexec_fn=forbid_seccomp)
         self.assertRegex(said, r"own.yaml:8:\d+: disk faults need seccomp .*\n.*own.yaml:9:\d+: disk faults")
         file = self.scenario(f"ctl: put a 1 {PATIENT}, expect: ok", "crash: n1, for: 100ms",
                              head="nemesis: {power-off: {mean-every: 100ms}}\nuntil: 1s")
-        said = self.quorate("run", file, "--on", "quorated", before=forbid_seccomp)
+        said = self.quorate("run", file, "--on", "quorated", preexec_fn=forbid_seccomp)
         self.assertRegex(said, r"not drawn +power-off \(seccomp is forbidden\)")
 
     def test_a_known_bug_of_etcd_does_not_hide_another(self):
@@ -139,7 +130,7 @@ class Commands(Case):
         add = f'ctl: "member add n2 --learner --peer-urls http://[::1]:2380 {PATIENT}", expect: ok'
         self.quorate("run", self.scenario(add), "--on", "quorated")
         typed = f"ctl put a 1 {PATIENT}\n"
-        said = self.quorate("run", self.scenario(add), "--on", "quorated", "--interactive", typed=typed)
+        said = self.quorate("run", self.scenario(add), "--on", "quorated", "--interactive", input=typed)
         self.assertIn("\nOK\n", said)
         file = self.scenario(add, "start: n2", "when: joined(n2), within: 1m")
         self.quorate("run", file)
@@ -171,7 +162,7 @@ class Commands(Case):
 
     def test_typed_steps_are_saved_as_a_scenario(self):
         typed = f"ctl put a 1 {PATIENT}\ncrash n9\npause n1, for: 100ms\nheal\nsave saved.yaml\n"
-        said = self.quorate("run", self.scenario(), "--on", "quorated", "--interactive", typed=typed)
+        said = self.quorate("run", self.scenario(), "--on", "quorated", "--interactive", input=typed)
         self.assertIn('unknown member "n9"', said)
         self.assertRegex(self.quorate("run", "saved.yaml"), r"(?s)put a 1 \S+ +ok.*pause")
 

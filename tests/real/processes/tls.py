@@ -6,7 +6,8 @@ import unittest
 from failures import assert_fails
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from simulated.tls.runs import CLIENT_USER, QUORATE, RELOADER, WATCHER, Case
+from simulated.tls.runs import CLIENT_USER, RELOADER, WATCHER, Case
+from support.case import QUORATE
 
 PATIENT = "--command-timeout=60s"
 UNANSWERED = "expect: {outcome: unknown}"
@@ -42,7 +43,7 @@ class Clients(Case):
     def test_server_that_accepts_an_expired_certificate_is_unsafe(self):
         careless = self.dir / "careless"
         careless.write_text('#!/bin/sh\nfor word; do shift; case $word in --trusted-ca-file=*) ;; '
-                            f'*) set -- "$@" "$word";; esac; done\nexec {pathlib.Path(QUORATE).parent}/quorated "$@"\n')
+                            f'*) set -- "$@" "$word";; esac; done\nexec {QUORATE.parent}/quorated "$@"\n')
         careless.chmod(0o755)
         file = self.scenario(f"ctl: put a 0 {PATIENT}", "expire-certificate: clients", "after: 100ms, ctl: put a 1",
                              "after: 1s", members=1)

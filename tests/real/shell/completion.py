@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
 """Presses Tab in interactive shells on a terminal, and checks the command line that results: completion.py QUORATE"""
 
-import json
 import os
 import pathlib
 import pty
 import re
 import select
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 # What is typed after `quorate `, and the line after the Tab.
 CASES = {
     "campa": "campaign ",
@@ -67,18 +66,14 @@ ZSH = r"""show() { printf '\n[[%s]]\n' "$BUFFER"; BUFFER=; }; zle -N show; bindk
 COMPINIT = "autoload compinit; compinit -u -D\n"
 
 
-def quorate(*words):
-    return subprocess.check_output([QUORATE, *words], text=True)
-
-
-class Shells(unittest.TestCase):
+class Shells(BaseCase):
     maxDiff = None
 
     def setUp(self):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (self.home / "zz-dir").mkdir()
+        super().setUp()
+        (self.dir / "zz-dir").mkdir()
         for name in "zz-mine.yaml", "zz-spaced name.yaml", "zz-dir/etcd":
-            (self.home / name).touch()
+            (self.dir / name).touch()
 
     def read_until(self, terminal, pattern):
         printed = ""
@@ -88,11 +83,10 @@ class Shells(unittest.TestCase):
         return found
 
     def check(self, command, startup, cases):
-        (self.home / f".{command[0]}rc").write_text(startup + "PS1='ready> '\n")
+        (self.dir / f".{command[0]}rc").write_text(startup + "PS1='ready> '\n")
         pid, terminal = pty.fork()
         if pid == 0:
-            os.chdir(self.home)
-            os.execvpe(command[0], command, {"HOME": str(self.home), "TERM": "xterm", "INPUTRC": "/dev/null",
+            os.execvpe(command[0], command, {"HOME": str(self.dir), "TERM": "xterm", "INPUTRC": "/dev/null",
                                              "PATH": f"{QUORATE.parent}:{os.environ['PATH']}"})
         self.addCleanup(os.waitpid, pid, 0)
         self.addCleanup(os.close, terminal)
@@ -111,28 +105,28 @@ class Shells(unittest.TestCase):
                    {typed: line for typed, line in CASES.items() if ":" in typed})
 
     def test_zsh_with_the_script_in_fpath(self):
-        (self.home / "functions").mkdir()
-        (self.home / "functions/_quorate").write_text(quorate("completion", "zsh"))
+        (self.dir / "functions").mkdir()
+        (self.dir / "functions/_quorate").write_text(self.stdout("completion", "zsh"))
         self.check(["zsh", "-d", "-i"], ZSH + "fpath+=(~/functions)\n" + COMPINIT, CASES)
 
     def test_zsh_with_the_script_sourced(self):
         self.check(["zsh", "-d", "-i"], ZSH + COMPINIT + "source <(quorate completion zsh)\n", {"campa": "campaign "})
 
 
-class Candidates(unittest.TestCase):
+class Candidates(BaseCase):
     def candidates(self, *words):
-        return {line.split("\t")[0] for line in quorate("--complete", *words).splitlines()[2:]}
+        return {line.split("\t")[0] for line in self.stdout("--complete", *words).splitlines()[2:]}
 
     def test_every_command_and_option_of_the_help_is_offered(self):
-        commands = re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man").replace("\\-", "-"), re.M)
+        commands = re.findall(r'^\.SS "quorate (.*)"', self.stdout("--help=man").replace("\\-", "-"), re.M)
         self.assertEqual(self.candidates(""), {command.split()[0] for command in commands})
         for *group, name in map(str.split, commands):
             self.assertIn(name, self.candidates(*group, ""))
-            options = re.findall(r"^  (--?[a-z][a-z-]*) ", quorate(*group, name, "--help").partition("\noptions:")[2], re.M)
+            options = re.findall(r"^  (--?[a-z][a-z-]*) ", self.stdout(*group, name, "--help").partition("\noptions:")[2], re.M)
             self.assertEqual(self.candidates(*group, name, "-"), {*options, "--help"}, name)
 
     def test_every_listed_scenario_is_offered(self):
-        names = {scenario["name"] for scenario in json.loads(quorate("scenario", "list", "--json"))}
+        names = {scenario["name"] for scenario in self.json("scenario", "list")}
         directories = {name[:name.rfind("/") + 1] for name in names}
         self.assertEqual(names - {word for start in directories for word in self.candidates("run", start)}, set())
 

@@ -2,21 +2,19 @@
 """A test that fails on real processes also fails in the simulator: failures.py QUORATE QUORATED"""
 import pathlib
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 HERE = pathlib.Path(__file__).resolve().parent
-QUORATE, QUORATED = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
+QUORATED = pathlib.Path(sys.argv.pop(1)).resolve()
 
 
-class Failures(unittest.TestCase):
-    def setUp(self):
-        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Failures(BaseCase):
     def simulate(self, *command):
-        return subprocess.run([HERE / "run", QUORATE, *command], cwd=self.directory, text=True, capture_output=True, check=False)
+        return self.process([HERE / "run", QUORATE, *command])
 
     def test_only_the_exit_code_0_passes(self):
         for ending, code in ("exit 0", 0), ("exit 1", 7), ("kill $$", 7), ("sleep 100000", 7):
@@ -25,8 +23,8 @@ class Failures(unittest.TestCase):
             self.assertIn("sum 42", done.stdout)
 
     def test_an_altered_transcript_fails(self):
-        shutil.copytree(HERE.parent / "conformance", self.directory / "conformance")
-        transcript = self.directory / "conformance/transcripts/03c-one-member-variants.txt"
+        shutil.copytree(HERE.parent / "conformance", self.dir / "conformance")
+        transcript = self.dir / "conformance/transcripts/03c-one-member-variants.txt"
         transcript.write_text(transcript.read_text().replace("added to cluster", "joined the cluster"))
         done = self.simulate(sys.executable, "conformance/run_session.py", QUORATED, transcript.stem, "D")
         self.assertEqual(done.returncode, 7, done.stdout + done.stderr)

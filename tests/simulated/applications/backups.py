@@ -1,9 +1,14 @@
 """Runbooks that take and restore backups: backups.py QUORATE [TEST]."""
 import os
+import pathlib
+import sys
 import unittest
 
 import runbook_table
-from runbook_table import INVALID, PROMOTION_BUG, UNDECIDED, UNMET, UNSAFE
+from runbook_table import PROMOTION_BUG
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNDECIDED, UNMET, UNSAFE
 
 FUNCTIONS = r"""
 data=/var/lib/etcd/default file=/var/backups/etcd.db tool=$(basename $(command -v etcdutl || echo etcdctl))

@@ -1,12 +1,17 @@
 """How applications end and check themselves, and scenarios without members: checks.py QUORATE [TEST]."""
 import json
 import os
+import pathlib
 import re
 import sqlite3
 import subprocess
+import sys
 import unittest
 
-from runs import QUORATE, Case
+from runs import Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE
 
 
 class Ends(Case):
@@ -139,7 +144,7 @@ for call in (lambda: os.open("/tmp", os.O_TMPFILE | os.O_RDWR), lambda: os.setxa
     def test_the_fingerprint_has_the_place_or_the_assertion(self):
         (self.dir / "c.c").write_text("#include <assert.h>\nvoid store(int *p) { *p = 1; }\n"
                                       "int main(int few, char **v) { assert(few == 1); store(0); }")
-        self.start(["cc", "c.c", "-o", "c"], 0)
+        self.execute(["cc", "c.c", "-o", "c"])
         self.assertEqual(self.fingerprint("", "./c"), "signal-11-in-store")
         self.assertRegex(self.reason, r"in store, at c\+0x\w+; on its stack: main")
         self.assertRegex(self.fingerprint("", "./c 1"), "^signal-6-assert-few-1")

@@ -104,7 +104,7 @@ class AsWritten(Case):
     def play(self, text):
         """Returns the output of a run whose verdict does not matter."""
         (self.dir / "t.sh").write_text(ASK + "set -e\n" + text)
-        return self.start(["sh", "-c", "quorate run controlled --verbose -- sh t.sh; true"], 0)
+        return self.execute(["sh", "-c", "quorate run controlled --verbose -- sh t.sh; true"])
 
     def test_a_step_destroys_data_beyond_the_disk_budget(self):
         starts = "; ".join(f"ask 200 '' 'start: {{member: {name}, dir: empty}}'" for name in ("n1", "n2", "n3"))

@@ -1,24 +1,17 @@
 #!/usr/bin/env python3
 """What limits on requests and calls count: counted_requests.py QUORATE [TEST]."""
-import os
 import pathlib
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-UNDECIDED, UNMET = 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNDECIDED, UNMET, BaseCase
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def run_scenario(self, text, *more, code=0):
-        with tempfile.TemporaryDirectory() as directory:
-            pathlib.Path(directory, "s.yaml").write_text("version: 2\nscenario: s\nboot: quick\n" + text)
-            done = subprocess.run([QUORATE, "run", "s.yaml", "--seed", "1", *more], cwd=directory, text=True,
-                                  capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return " ".join(done.stdout.split())
+        file = self.write_scenario("boot: quick\n" + text)
+        return " ".join(self.stdout("run", file, "--seed", "1", *more, code=code).split())
 
 
 class Workloads(Case):

@@ -1,10 +1,14 @@
 """The certificates and passwords that runbooks and start scripts bring: credentials.py QUORATE [TEST]."""
+import pathlib
 import re
+import sys
 import unittest
 
 from runs import Case
 
-INVALID, STALLED, UNDECIDED, UNMET = 2, 3, 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, STALLED, UNDECIDED, UNMET
+
 OPENSSL = r"""
 set -e
 key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=etcd -config /dev/null'
@@ -57,7 +61,7 @@ class Certificates(Case):
         self.assertIn("/etc/tls/cert.pem has no SAN for 10.0.0.1", said)
 
     def test_the_clock_follows_certificates_that_are_brought(self):
-        self.start(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL}"], 0)
+        self.execute(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL}"])
         runbook(self, CLIENT_TLS, *ALONE)
         self.assertIn("not valid yet by the simulated clock", runbook(self, CLIENT_TLS, *ALONE, "--date=2020-01-01", code=UNDECIDED))
         self.assertIn("YYYY-MM-DD", runbook(self, "", "--date=2027-02-30", code=INVALID))
@@ -89,7 +93,7 @@ class WrongCertificates(Case):
                 self.assertIn(text, runbook(self, script, "--tls", code=UNMET))
 
     def test_one_that_is_brought_has_expired_at_a_later_date(self):
-        self.start(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL} 1"], 0)
+        self.execute(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL} 1"])
         self.assertIn("cert.pem has expired", runbook(self, CLIENT_TLS, *ALONE, "--date=2098-01-01", code=UNMET))
 
     def test_a_pod_with_a_wrong_name_does_not_serve(self):
@@ -112,7 +116,7 @@ class Clusters(Case):
         pods(self, f"{renew}\n{POD} {files}", "--tls", "--twice", members="etcd-0, etcd-1, etcd-2")
 
     def test_a_pod_brings_its_files(self):
-        self.start(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL}"], 0)
+        self.execute(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL}"])
         pods(self, f"QUORATE_CLIENT_URL=https://10.0.0.1:2379\n{POD} --cert-file cert.pem --key-file key.pem "
                    "--trusted-ca-file ca/ca.pem")
 

@@ -3,11 +3,16 @@
 debian_tools.py compares what needs no running systemd with the real tools.
 """
 import os
+import pathlib
 import subprocess
+import sys
 import unittest
 
-from hosts import OUTAGE, UNDECIDED, UNMET, check, run
+from hosts import OUTAGE, check, run
 from runs import Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNDECIDED, UNMET
 
 UNITS = r"""
 # drop TEXT: restarts etcd with this drop-in. unit NAME TEXT: writes a service on n2.

@@ -2,13 +2,17 @@
 
 The scripts compare what they see with what OpenSSH and systemd do, and print `all is as expected` at their end.
 """
+import pathlib
 import re
 import shutil
+import sys
 import unittest
 
 from runs import HERE, Case
 
-INVALID, UNDECIDED, UNMET = 2, 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNDECIDED, UNMET
+
 PRELUDE = r"""
 # is CODE PATTERN COMMAND...: the command exits with this code, and its output matches the pattern of `case`.
 is() {

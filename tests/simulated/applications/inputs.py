@@ -17,18 +17,13 @@ ON = "--on", "sim:etcd"
 
 
 class Case(runs.Case):
-    def write(self, name, text):
-        (self.dir / name).parent.mkdir(exist_ok=True)
-        (self.dir / name).write_text(text)
-        (self.dir / name).chmod(0o755)
-
     def copy_etcd(self, directory):
         (self.dir / directory).mkdir()
         for name in "etcd", "etcdctl":
             shutil.copy(shutil.which(name), self.dir / directory)
 
     def make_image(self, directory):
-        self.start(["sh", "-c", 'mkdir -p "$0/bin" && cp /bin/sh "$0/bin" && '
+        self.execute(["sh", "-c", 'mkdir -p "$0/bin" && cp /bin/sh "$0/bin" && '
                     'cp --parents $(ldd /bin/sh | grep -o "/[^ ]*") "$0"', directory], 0)
 
     def query(self, sql, db="r.db"):
@@ -44,7 +39,7 @@ class Case(runs.Case):
         """Runs each command that repeats a whole run, and returns their outputs."""
         commands = set(re.findall(r"quorate (?:run \S+ --|replay --db )(?!.*--(?:exec|debug|files|break) ).*", text))
         self.assertTrue(commands, text)
-        return [self.start(["bash", "-c", command], code) for command in commands]
+        return [self.execute(["bash", "-c", command], code) for command in commands]
 
 
 class Rows(Case):
@@ -58,7 +53,7 @@ class Rows(Case):
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", *apps, code=code))
         printed = re.search("quorate run (t.yaml .*)", self.report())[1]
         (self.dir / "again.db").unlink(missing_ok=True)
-        self.start(["bash", "-c", f"quorate run --db again.db {printed}"], code)
+        self.execute(["bash", "-c", f"quorate run --db again.db {printed}"], code)
         # The printed command has the flags of --config-file, not its path.
         stored = "SELECT trace_hash || json_remove(knobs, '$.from_config') FROM run"
         self.assertEqual(self.query(stored, "again.db"), self.query(stored))
@@ -178,29 +173,29 @@ class Changed(Case):
 
     def test_a_file_that_a_failed_command_only_reads_is_named(self):
         self.write("t.yaml", ONE)
-        self.write("cases/one", "exit 1\n")
+        self.write("cases/one", "exit 1\n", 0o755)
         command = "--", "sh", "-c", "etcdctl put a b; . cases/*"
         stored = self.store(*command, code=7)
         self.assert_replays(stored, command, 7, "the same run as recorded")
         self.query("UPDATE run SET trace_hash = '0000000000000000' WHERE seed = 6")
         self.quorate("replay", "--db", "r.db", "t/6", *command, code=4)
-        self.write("cases/one", "exit 0\n")
+        self.write("cases/one", "exit 0\n", 0o755)
         self.assert_replays(stored, command, 0, "cases/one: its content has changed")
 
     def test_the_driver_of_a_run_that_passed_is_named(self):
         self.write("t.yaml", "version: 1\nscenario: t\nmembers: 1\nload: {rate: 10/s}\nuntil: 1s\n")
-        self.write("driver", DRIVER)
+        self.write("driver", DRIVER, 0o755)
         stored = self.store("--on", "sim:store=./driver", "--env", "LOCK=1", code=0)
-        self.write("driver", DRIVER.replace("0.002", "0.003"))
+        self.write("driver", DRIVER.replace("0.002", "0.003"), 0o755)
         self.assert_replays(stored, [], 0, "(?s)NOT the run.*driver: ")
 
     def test_an_image_is_named(self):
         self.write("t.yaml", ONE)
         self.make_image("root")
-        self.write("root/job", "exit 1\n")
+        self.write("root/job", "exit 1\n", 0o755)
         command = "--image", "root", "--", "sh", "/job"
         stored = self.store(*command, code=7)
-        self.write("root/job", "echo other; exit 2\n")
+        self.write("root/job", "echo other; exit 2\n", 0o755)
         self.assert_replays(stored, command, 7, "the image root: its files")
 
     def test_server_binaries_are_named(self):
@@ -208,7 +203,7 @@ class Changed(Case):
         self.copy_etcd("old")
         self.copy_etcd("new")
         stored = self.store("--on", "sim:etcd=old/etcd", "--program", "new=new/etcd", code=0)
-        self.start(["sh", "-c", "echo >>old/etcd; echo >>new/etcd"], 0)
+        self.execute(["sh", "-c", "echo >>old/etcd; echo >>new/etcd"])
         self.assert_replays(stored, [], 0, "(?s)old/etcd: .*new/etcd: ")
 
     def test_the_summary_of_a_run_that_passed_needs_its_scenario(self):

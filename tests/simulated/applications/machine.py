@@ -1,26 +1,25 @@
 """The machine that runbooks, pods and images share, and what it lacks: machine.py QUORATE [TEST]."""
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import unittest
 
 import hosts
 import runs
 
-INVALID, STALLED, UNDECIDED, UNMET = 2, 3, 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, STALLED, UNDECIDED, UNMET
+
 ETCD = ("etcd --name $QUORATE_NAME --listen-peer-urls http://0.0.0.0:2380 --listen-client-urls http://0.0.0.0:2379 "
         "--initial-advertise-peer-urls $QUORATE_PEER_URL --advertise-client-urls $QUORATE_CLIENT_URL "
         "--initial-cluster $QUORATE_PEERS")
 
 
 class Case(runs.Case):
-    def write(self, path, text, mode=0o644):
-        (self.dir / path).parent.mkdir(parents=True, exist_ok=True)
-        (self.dir / path).write_text(text)
-        (self.dir / path).chmod(mode)
-
     def application(self, *words, code=0):
         self.write("a.yaml", "version: 2\nscenario: a\nmembers: []\napps: {t: {exit: 0}}\nuntil: 30s\n")
         return self.quorate("run", "a.yaml", *words, code=code)

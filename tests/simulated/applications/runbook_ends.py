@@ -1,13 +1,17 @@
 """From which state a runbook begins, and how its end is checked: runbook_ends.py QUORATE [TEST]."""
 import os
+import pathlib
 import shlex
+import sys
 import unittest
 
 import runbook_table
 import runs
-from runbook_table import INVALID, PROMOTION_BUG, UNMET
+from runbook_table import PROMOTION_BUG
 
-UNFINISHED = 8
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNFINISHED, UNMET
+
 ALL = os.environ.get("QUORATE_ALL")
 EXAMPLES = runs.HERE.parents[2] / "examples/runbooks"
 # A single member is cheaper than three, but each restart of it is an outage.
@@ -35,8 +39,7 @@ class Case(runbook_table.Case):
         self.assertIn(text, " ".join(case["reason"].split()))
 
     def scenario(self, text):
-        (self.dir / "s.yaml").write_text(f"version: 2\nscenario: s\nrunbook: true\n{text}\n")
-        return "s.yaml"
+        return self.write_scenario(f"runbook: true\n{text}")
 
 
 class Exit(Case):

@@ -1,15 +1,17 @@
 """What the table of a runbook says, and that its forked cases replay alone: runbook_rows.py QUORATE [TEST]."""
-import json
 import os
+import pathlib
 import shlex
 import sqlite3
 import subprocess
+import sys
 import unittest
 
 import runbook_table
-import runs
 
-UNMET = runbook_table.UNMET
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, UNMET
+
 ALL = os.environ.get("QUORATE_ALL")
 ONE = "--members=1", "--spares=1"
 
@@ -17,8 +19,7 @@ ONE = "--members=1", "--spares=1"
 class Case(runbook_table.Case):
     def outcome(self, *words):
         """Returns the JSON of a command with any verdict."""
-        return json.loads(subprocess.run(["quorate", words[0], "--json", *words[1:]], cwd=self.dir, env=self.env,
-                                         stdin=subprocess.DEVNULL, capture_output=True).stdout)
+        return self.json(*words, code=None)
 
     def check_replays(self, table):
         for case in table["cases"]:
@@ -68,7 +69,7 @@ class Explanations(Case):
         case, = self.json_table(script, "--faults=none", code=UNMET)["cases"]
         self.assertRegex(case["members_down"][0], "n2 is down: it exited with code .*soon")
         self.assertIn("n2 is down", (self.dir / "quorate-runbook/t.html").read_text())
-        printed = [line[11:60] for line in self.start(["sh", "-c", case["replay"]], UNMET).splitlines()
+        printed = [line[11:60] for line in self.execute(["sh", "-c", case["replay"]], UNMET).splitlines()
                    if line.startswith("caveat ")]
         self.assertTrue(printed)
         for start in printed:
@@ -87,7 +88,7 @@ class Explanations(Case):
         (self.dir / "s.yaml").write_text(
             f"version: 2\nscenario: s\nmembers: 1\nprobe: {{put: 1s}}\nrunbook: true\nvary: {{case: {list(numbers)}}}\ntimeline:\n"
             + "".join(f"  - {{if: case == {n}, at: 0s, interrupt: {n}, for: 10s}}\n" for n in numbers))
-        with subprocess.Popen([runs.QUORATE, "scenario", "check", "s.yaml"], cwd=self.dir, stdout=subprocess.DEVNULL) as check:
+        with subprocess.Popen([QUORATE, "scenario", "check", "s.yaml"], cwd=self.dir, stdout=subprocess.DEVNULL) as check:
             _, status, usage = os.wait4(check.pid, 0)
         self.assertEqual(status, 0)
         self.assertLess(usage.ru_maxrss, 600_000)  # with room for the quarantine of a sanitizer

@@ -1,14 +1,18 @@
 """The commands of a runbook, the faults at them, and their table: runbook_table.py QUORATE [TEST]."""
 import json
 import os
+import pathlib
 import re
 import shlex
 import subprocess
+import sys
 import unittest
 
 import runs
 
-UNSAFE, INVALID, UNDECIDED, UNMET = 1, 2, 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNDECIDED, UNMET, UNSAFE
+
 # It does not look whether the other members run.
 RESTART = "set -e\nssh n2 systemctl stop etcd\nssh n2 systemctl start etcd\n"
 PROMOTE = """etcdctl member add n2 --learner --peer-urls=http://10.0.0.2:2380 >/data/added
@@ -186,10 +190,10 @@ class Known(Case):
         self.table(script, *words, "--known=runbook/complete", code=UNMET)
         case, = self.json_table(script, *words, "--known=runbook/quorum")["cases"]
         self.assertEqual((case["result"], case["fingerprint"]), ("known", "runbook/quorum/stop"))
-        self.start(["sh", "-c", case["replay"]], 0)
+        self.execute(["sh", "-c", case["replay"]])
 
     def test_a_bug_of_etcd_is_named_and_hides_no_error_of_the_runbook(self):
-        version = re.search(r"etcd Version: (\d+)\.(\d+)\.(\d+)", self.start(["etcd", "--version"], 0))
+        version = re.search(r"etcd Version: (\d+)\.(\d+)\.(\d+)", self.execute(["etcd", "--version"]))
         bugs = [PROMOTION_BUG] * ((3, 5, 1) <= tuple(map(int, version.groups())) < (3, 5, 20))
         words = ("--members=1", "--spares=1", "--faults=none")
         for ending, result, code in (("", "ok", 0), ("ssh n1 systemctl restart etcd", "failed", UNMET)):

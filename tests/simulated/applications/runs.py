@@ -10,53 +10,41 @@ import shutil
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 HERE = pathlib.Path(__file__).resolve().parent
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
 SIGNS = "ready: ^up, leads: ^leading, yields: ^following"
 # Instance N leads from the second N on, for APP_TERM seconds.
 TURNS = "w=echo up; sleep $QUORATE_INSTANCE; echo leading; sleep $APP_TERM; echo following; sleep 999"
 FIRST_LEADS = "w=echo up; [ $QUORATE_INSTANCE = 1 ] && echo leading; sleep 999"
 
 
-class Case(unittest.TestCase):
-    user = None
+class Case(BaseCase):
+    program = "quorate"
 
     def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
+        super().setUp()
         self.dir.chmod(0o777)
         shutil.copy(HERE / "reach.sh", self.dir)
         programs = QUORATE.parent
         if self.user is not None:  # that user may not be able to read the build
             programs = shutil.copytree(programs, self.dir / "bin")
-        self.env = dict(os.environ, TMPDIR=str(self.dir), PATH=f"{programs}:{os.environ['PATH']}",
-                        PYTHONDONTWRITEBYTECODE="1")
+        self.put_in_path(programs)
+        self.env.update(TMPDIR=str(self.dir), PYTHONDONTWRITEBYTECODE="1")
 
     def scenario(self, apps, *steps, more="until: 10s", members=1, name="t"):
-        (self.dir / f"{name}.yaml").write_text(
-            f"version: 1\nscenario: {name}\nmembers: {members}\napps: {{{apps}}}\n{more}\n"
-            + "timeline:\n" * bool(steps) + "".join(f"  - {{{step}}}\n" for step in steps))
-        return f"{name}.yaml"
+        return self.write_scenario(f"members: {members}\napps: {{{apps}}}\n{more}", *steps, name=name, version=1)
 
     def example(self, name):
         shutil.copytree(HERE.parents[2] / "examples" / name, self.dir, dirs_exist_ok=True)
         self.dir.chmod(0o777)
 
-    def start(self, words, code, or_code=None):
-        done = subprocess.run(words, cwd=self.dir, env=self.env, text=True, stdout=subprocess.PIPE, user=self.user,
-                              stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
-        self.assertIn(done.returncode, (code, or_code), done.stdout)
-        return done.stdout
-
-    def quorate(self, *words, code=0, or_code=None):
-        return self.start(["quorate", *words], code, or_code)
-
     def again(self, said, start, code=0):
         """Runs the printed command that begins like this."""
-        return self.start(["sh", "-c", re.search(f"quorate {start} (?!.*--(exec|debug|files) ).*", said)[0]], code)
+        return self.execute(["sh", "-c", re.search(f"quorate {start} (?!.*--(exec|debug|files) ).*", said)[0]], code)
 
     def figures(self, file, app, *more):
         """Returns those of the leaders of application w, with times in tenths of seconds."""
@@ -457,7 +445,7 @@ class Host(Case):
         self.assertIn("3 passed", self.command("--", "sh", "-c", suite))
 
     def test_java_runs_and_repeats(self):
-        self.start(["javac", "-d", ".", HERE / "HostNeeds.java"], 0)
+        self.execute(["javac", "-d", ".", HERE / "HostNeeds.java"])
         self.assertIn('{"health":"true" eth0 1', self.command("--twice", "--", "java", "HostNeeds"))
 
     def test_large_files_keep_their_bytes_and_do_not_fill_the_memory(self):

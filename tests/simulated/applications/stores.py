@@ -57,7 +57,7 @@ class Hashicorp(Case):
     def setUp(self):
         super().setUp()
         self.example("stores/hashicorp-raft")
-        self.start(["./build"], 0)
+        self.execute(["./build"])
 
     def test_it_passes_until_it_reads_locally_or_skips_fsync(self):
         self.assertIn("store-sweep-", self.quorate("campaign", "stores", *ON, "--time", "20s", "--jobs", "1", "--list"))
@@ -85,7 +85,7 @@ class Hashicorp(Case):
             } }()\n"""
         source = self.dir / "store.go"
         source.write_text(source.read_text().replace(reset, bugs + reset))
-        self.start(["./build"], 0)
+        self.execute(["./build"])
         run = "run", "store-sweep-catch-up", "--case", "crash-1", *ON
         self.quorate(*run)
         for key in "changed", "deleted":
@@ -128,7 +128,7 @@ class Races(Case):
             source = source.replace(old, new)
         (self.dir / "store.go").write_text(source)
         shutil.copy(HERE.parents[1] / "planted/stores/races.go", self.dir)
-        self.start(["sh", "-c", "sed -i 's/client.go$/& races.go/' build && ./build"], 0)
+        self.execute(["sh", "-c", "sed -i 's/client.go$/& races.go/' build && ./build"])
         said = self.quorate("campaign", "stores/contention", *ON, "--seeds", "1..1", "--jobs", "1")
         self.assertRegex(said, "races +goroutines were paused")
         for race in "cas-outside-log", "shared-read", "cache-fill", "group-commit":
@@ -153,7 +153,7 @@ class ModuleNames(Case):
         for module in "mystore", "database/store", "example.com/prometheus-store":
             (self.dir / "go.mod").write_text(f"module {module}\ngo 1.18\n")
             (self.dir / "main.go").write_text(f'package main\nimport "{module}/kv"\nfunc main() {{ kv.Serve() }}\n')
-            self.start(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"], 0)
+            self.execute(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"])
             self.assertNotIn("found no function", run("kv", 0), module)
         self.assertIn("found no function", run("sort", 6))
 
@@ -168,7 +168,7 @@ class LargeProgram(Case):
         (self.dir / "cloud/cloud.go").write_text(
             'package cloud\nimport "sync"\nvar m sync.Mutex\nvar Calls = []func(){' +
             "".join(f"f{i}," for i in range(200)) + "}\n" + "".join(f"func f{i}() {{ {body} }}\n" for i in range(200)))
-        self.start(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"], 0)  # Go ignores a module there
+        self.execute(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"])  # Go ignores a module there
 
         def run(*steps, more="", code=0):
             file = self.scenario("w: ", *steps, members="[]", more=f"until: 2s\n{more}")
@@ -184,18 +184,18 @@ class LargeProgram(Case):
 class Dqlite(Case):
     def test_it_keeps_large_values_through_a_torn_write(self):
         self.example("stores/dqlite")
-        self.start(["./build"], 0)
+        self.execute(["./build"])
         self.assertRegex(self.quorate("run", "stores/situations/torn-wal", *ON), r"\d{3} keys were read at the end")
 
     def test_it_shows_its_reported_bugs(self):
         self.example("stores/dqlite")
-        self.start(["./build"], 0)
+        self.execute(["./build"])
         self.assertIn("store/lost-write", self.quorate("run", "interrupted-install.yaml", *ON, code=1))
         self.assertIn("store/recovery", self.quorate("run", "unheard-promotion.yaml", *ON, code=3))
 
     def test_a_quorum_of_the_newest_configuration_has_to_serve_if_one_of_its_members_has_it(self):
         self.example("stores/dqlite")
-        self.start(["./build"], 0)
+        self.execute(["./build"])
         (self.dir / "promotion.yaml").write_text(PROMOTION)
         self.assertIn("store/recovery", self.quorate("run", "promotion.yaml", "--case", "n2", *ON, code=3))
         self.quorate("run", "promotion.yaml", "--case", "nobody", *ON)
@@ -211,7 +211,7 @@ class Nats(Case):
 class ZooKeeper(Case):
     def test_it_survives_a_wiped_disk_and_shows_its_reported_bugs(self):
         self.example("stores/zookeeper")
-        self.start(["./build"], 0)
+        self.execute(["./build"])
         (self.dir / "wipe.yaml").write_text(WIPE)
         # With -Xshare:on, the JVM exits if it cannot use the archive.
         self.quorate("run", "wipe.yaml", *ON, "--env", "JAVA_TOOL_OPTIONS=-Xshare:on")

@@ -7,10 +7,14 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import unittest
 
-from hosts import OUTAGE, PRELUDE, UNDECIDED, UNMET
-from runs import QUORATE, Case
+from hosts import OUTAGE, PRELUDE
+from runs import Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, UNDECIDED, UNMET
 
 ETCD = pathlib.Path(shutil.which("etcd"))
 

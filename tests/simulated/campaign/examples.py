@@ -4,15 +4,15 @@
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
 import yaml
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "examples"
-PROGRAMS = pathlib.Path(sys.argv.pop(1)).resolve().parent
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, BaseCase
+
+EXAMPLES = ROOT / "examples"
 SCENARIO = "version: 1\nscenario: {}\nmembers: [n1]\ntimeline:\n  - {{at: 1s, ctl: put a 1, expect: {}}}\n"
 NEEDS_COMMAND = "version: 1\nscenario: worker\nmembers: [n1]\napps:\n  worker: {}\nuntil: 2s\n"
 WARNING = "warning: worker was not run on simulated etcd"
@@ -88,27 +88,18 @@ def gitlab_job(name):
     return "\n".join(workflow("gitlab.yml")[name]["script"])
 
 
-class Examples(unittest.TestCase):
+class Examples(BaseCase):
     def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
         self.write("scenarios/good.yaml", SCENARIO.format("good", "ok"))
         self.write("quorate.yaml", "tests: {own: {scenarios: [scenarios], seeds: 1..3}}\n")
-
-    def write(self, name, text):
-        path = self.folder / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-        path.chmod(0o755)
 
     def add_failure(self):
         self.write("scenarios/regress/bad.yml", SCENARIO.format("bad", "{contains: never}"))
 
     def check(self, code, script, **variables):
-        path = f"{self.folder}/bin:{PROGRAMS}:{os.environ['PATH']}"
-        done = subprocess.run(["bash", "-ec", script], cwd=self.folder, env={"PATH": path, **variables},
-                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout
+        path = f"{self.dir}/bin:{QUORATE.parent}:{os.environ['PATH']}"
+        return self.execute(["bash", "-ec", script], code, env={"PATH": path, **variables})
 
     def test_pull_requests_fail_with_a_failed_or_skipped_scenario(self):
         github, gitlab = github_step("pull_request"), gitlab_job("quorate")
@@ -120,7 +111,7 @@ class Examples(unittest.TestCase):
         self.add_failure()
         self.check(7, gitlab, GITLAB_CI="true")
         for report in reports:
-            self.assertIn("quorate run scenarios/regress/bad.yml", (self.folder / report).read_text())
+            self.assertIn("quorate run scenarios/regress/bad.yml", (self.dir / report).read_text())
 
     def test_nights_have_new_seeds_and_keep_their_results(self):
         self.write("bin/date", '#!/bin/sh\necho "$NOW"\n')
@@ -129,16 +120,16 @@ class Examples(unittest.TestCase):
             for now, seed in (180000, "200"), (266400, "300"):
                 self.check(7, script, NOW=str(now), QUORATE_TEST_RUN_TIME="5m")
                 self.check(0, f"grep -q 'good/{seed}' night.db")
-            (self.folder / "night.db").unlink()
+            (self.dir / "night.db").unlink()
 
     def test_the_job_for_etcd_does_not_compare_a_binary_with_itself(self):
         script = github_step("--baseline", "github-etcd.yml")
         self.write("nightly/short.yaml", SCENARIO.format("short", "ok"))  # in place of the shipped ones
         self.write("raft/brief.yaml", SCENARIO.format("brief", "ok"))
         for directory in "bin", "etcd":
-            (self.folder / directory).mkdir()
-            shutil.copy(shutil.which("etcd"), self.folder / directory)
-            (self.folder / directory / "etcdctl").symlink_to(shutil.which("etcdctl"))
+            (self.dir / directory).mkdir()
+            shutil.copy(shutil.which("etcd"), self.dir / directory)
+            (self.dir / directory / "etcdctl").symlink_to(shutil.which("etcdctl"))
         self.assertIn("the baseline itself", self.check(2, script, RUNNER_TEMP="."))
         self.assertIn("no regression", self.check(0, f"echo >>bin/etcd\n{script}", RUNNER_TEMP=".",
                                                   QUORATE_TEST_RUN_TIME="15m"))
@@ -148,8 +139,8 @@ class Examples(unittest.TestCase):
         output = self.check(0, "quorate campaign scenarios --on sim:etcd --annotate --junit j.xml --code-quality q.json")
         self.assertIn(f"\n{WARNING}", output)
         self.assertIn("::warning file=scenarios/worker.yaml,line=5,", output)
-        self.assertIn(WARNING, (self.folder / "j.xml").read_text())
-        self.assertIn("worker was not run", (self.folder / "q.json").read_text())
+        self.assertIn(WARNING, (self.dir / "j.xml").read_text())
+        self.assertIn("worker was not run", (self.dir / "q.json").read_text())
 
     def test_shipped_scenario_for_another_platform_gets_no_warning(self):
         output = self.check(0, "quorate campaign scenarios/good.yaml races --seeds 1..1 --annotate")
@@ -157,11 +148,11 @@ class Examples(unittest.TestCase):
         self.assertNotIn("warning", output)
 
     def test_github_job_installs_from_tarballs_and_verifies_the_checksum(self):
-        self.write("quorate-1/bin/quorate", "")
-        self.write("etcd-v1/etcd", "")
+        self.write("quorate-1/bin/quorate", "", 0o755)
+        self.write("etcd-v1/etcd", "", 0o755)
         digest = self.check(0, f"mkdir v1 runner; tar -czf v1/etcd-v1-linux-{ARCH}.tar.gz etcd-v1;"
                                "tar -czf q.tar.gz quorate-1; sha256sum q.tar.gz").split()[0]
-        here = self.folder.as_uri()
+        here = self.dir.as_uri()
         for code, checksum in (1, "0" * 64), (0, digest):
             self.check(code, github_step("curl"), RUNNER_TEMP="runner", GITHUB_PATH="../path",
                        ETCD_VERSION="v1", ETCD_RELEASES=here, QUORATE_URL=f"{here}/q.tar.gz", QUORATE_SHA256=checksum)
@@ -174,7 +165,7 @@ class Examples(unittest.TestCase):
         self.assertIn("shard 2 of 4 is missing", self.check(1, command, LOST="1"))
         self.add_failure()
         self.assertIn("bad.yml --seed 8", self.check(1, command, SEEDS="8..8"))
-        shutil.rmtree(self.folder / "scenarios/regress")
+        shutil.rmtree(self.dir / "scenarios/regress")
         self.check(0, command)
 
     def test_slurm_script_fails_with_a_missing_or_failed_shard(self):
@@ -189,7 +180,7 @@ class Examples(unittest.TestCase):
         self.write("bin/sbatch", SBATCH)
         self.write("job", '#!/bin/sh\n[ "$#:$*" = "2:--on a b" ] && etcdctl put a b\n')
         self.check(0, f"'{EXAMPLES}/slurm/campaign' 2 controlled --seeds 1..2 -- ./job --on 'a b'")
-        self.assertIn("simulated etcd", (self.folder / "campaign-results/2.log").read_text())
+        self.assertIn("simulated etcd", (self.dir / "campaign-results/2.log").read_text())
 
 
 unittest.main()

@@ -6,14 +6,15 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 import unittest
 
 import jsonschema
 import yaml
 
-SCENARIOS = pathlib.Path(__file__).resolve().parents[3] / "scenarios"
-QUORATE = str(pathlib.Path(sys.argv.pop(1)).resolve())
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, BaseCase
+
+SCENARIOS = ROOT / "scenarios"
 EXAMPLES = [text for page in SCENARIOS.parent.glob("docs/*/*.md")
             for text in re.findall(r"```yaml\n(.*?)```", page.read_text(), re.S)]
 HEAD = "version: 1\nscenario: t\nmembers: 3\nuntil: 9s\n"
@@ -56,22 +57,12 @@ class Loader(yaml.CSafeLoader):
         return {key.value: self.construct_object(value, deep) for key, value in node.value}
 
 
-class Language(unittest.TestCase):
+class Language(BaseCase):
     @classmethod
     def setUpClass(cls):
         cls.text = subprocess.run([QUORATE, "scenario", "schema"], check=True, capture_output=True, text=True).stdout
         cls.schema = json.loads(cls.text)
         cls.validator = jsonschema.Draft7Validator(cls.schema)
-
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], cwd=self.folder, capture_output=True, text=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout
 
     def test_schema_is_valid_and_defines_what_it_refers_to(self):
         jsonschema.Draft7Validator.check_schema(self.schema)
@@ -80,7 +71,7 @@ class Language(unittest.TestCase):
     def test_shipped_scenarios_and_examples_validate(self):
         texts = [path.read_text() for path in SCENARIOS.rglob("*.yaml")]
         self.assertGreater(len(texts), 100)
-        for text in texts + EXAMPLES + [HEAD, self.quorate("record", str(SCENARIOS / "membership-storm.yaml"), "--seed", "1")]:
+        for text in texts + EXAMPLES + [HEAD, self.stdout("record", str(SCENARIOS / "membership-storm.yaml"), "--seed", "1")]:
             document = yaml.load(text, Loader)
             for group in document.get("load", []) if "from" in document else []:
                 del group["requests"][20:]
@@ -91,23 +82,23 @@ class Language(unittest.TestCase):
         for line in WRONG:
             with self.subTest(line):
                 self.assertFalse(self.validator.is_valid(yaml.load(HEAD + line, Loader)))
-                (self.folder / "t.yaml").write_text(HEAD + line)
+                (self.dir / "t.yaml").write_text(HEAD + line)
                 self.quorate("scenario", "check", "t.yaml", code=2)
 
     def test_new_scenario_passes_also_with_its_commented_lines(self):
         self.quorate("scenario", "new", "first")
-        path = self.folder / "first.yaml"
+        path = self.dir / "first.yaml"
         self.validator.validate(yaml.load(path.read_text(), Loader))
         self.quorate("campaign", "first.yaml", "--seeds", "1..5", "--jobs", "1")
         path.write_text(re.sub(r"# (sites:|round-trip:|- \{)", r"\1", path.read_text()))
-        self.assertIn("3 members, 8 steps", self.quorate("scenario", "check", "first.yaml"))
+        self.assertIn("3 members, 8 steps", self.stdout("scenario", "check", "first.yaml"))
         self.quorate("run", "first.yaml")
 
     def test_new_replaces_no_file_and_refuses_bad_names(self):
-        (self.folder / "mine.yaml").write_text("kept")
+        (self.dir / "mine.yaml").write_text("kept")
         for name in ["mine", "mine.yaml", "two words", "", "missing/a"]:
             self.quorate("scenario", "new", name, code=2)
-        self.assertEqual([(p.name, p.read_text()) for p in self.folder.iterdir()], [("mine.yaml", "kept")])
+        self.assertEqual([(p.name, p.read_text()) for p in self.dir.iterdir()], [("mine.yaml", "kept")])
 
 
 unittest.main()

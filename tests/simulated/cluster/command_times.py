@@ -4,27 +4,22 @@ The times are those of etcd in tests/real/conformance/transcripts. The sessions 
 """
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 ADD = "member add n2 --peer-urls=${n2.peer}"
 STALLED = f"ctl: '{ADD}'", "when: leader == none, within: 1m"
 NEED_QUORUM = "put k v", "get k", "del k", "compaction 1", "lease grant 60", "alarm list", "endpoint health"
 LOCAL = "get k --consistency=s", "endpoint status", "member list"
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def story(self, *steps, election_ms=1000):
-        with tempfile.TemporaryDirectory() as folder:
-            pathlib.Path(folder, "s.yaml").write_text(
-                f"version: 1\nscenario: s\nmembers: 1\nsettle: none\nflags: {{election-timeout: {election_ms}}}\ntimeline:\n"
-                + "".join(f"  - {{{step}}}\n" for step in ("ctl: put first 1", *steps)))
-            done = subprocess.run([QUORATE, "run", "s.yaml", "--story"], cwd=folder, text=True, capture_output=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
+        keys = f"members: 1\nsettle: none\nflags: {{election-timeout: {election_ms}}}"
+        return self.stdout("run", self.write_scenario(keys, "ctl: put first 1", *steps, version=1), "--story")
 
     def assert_take(self, seconds, commands, after=(), **how):
         for command in commands:

@@ -4,15 +4,15 @@ import os
 import pathlib
 import re
 import shlex
-import shutil
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 HERE = pathlib.Path(__file__).resolve().parent
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
 TABLE = re.findall(r"(?m)^\| (\*\*.*?) \| (.*?) \| (.*?) \|", (HERE.parents[2] / "docs/reference/disk.md").read_text())
 ROUNDS = 32
 OUTCOMES = {"kept": {"kept"}, "may be lost": {"kept", "lost"}}
@@ -52,21 +52,9 @@ int main(void) {
 }"""
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT)
-        if code is not None:
-            self.assertEqual(done.returncode, code, done.stdout[-4000:])
-        return done.stdout
-
+class Case(BaseCase):
     def scenario(self, more):
-        (self.dir / "s.yaml").write_text(f"version: 1\nscenario: s\nmembers: []\napps: {{app: {{instances: 1}}}}\n{more}\n")
-        return "s.yaml"
+        return self.write_scenario(f"members: []\napps: {{app: {{instances: 1}}}}\n{more}", version=1)
 
     def lines(self, more, app):
         said = self.quorate("run", self.scenario(more), "--app", app, "--trace")

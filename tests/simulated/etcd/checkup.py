@@ -5,10 +5,11 @@ import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 ON = "--on", "sim:etcd"
 TALOS = """NODE      ID  HOSTNAME  PEER URLS       CLIENT URLS     LEARNER
 10.0.0.1  a1  ann       https://a:2380  https://a:2379  false
@@ -33,26 +34,15 @@ etcd_mvcc_db_total_size_in_bytes 2e+09
 """
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
-
+class Case(BaseCase):
     def file(self, text):
-        name = f"file{len(list(self.dir.iterdir()))}.yaml"
-        (self.dir / name).write_bytes(text if isinstance(text, bytes) else text.encode())
-        return name
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stderr if code == 2 else done.stdout
+        return self.write(f"file{len(list(self.dir.iterdir()))}.yaml", text)
 
     def cluster(self, *words):
-        return json.loads(self.quorate("checkup", "--dry-run", "--json", *words))["cluster"]
+        return self.json("checkup", "--dry-run", *words)["cluster"]
 
     def answers(self, *words, code=0):
-        return json.loads(self.quorate("checkup", "--json", "--jobs", "1", *words, code=code))["answers"]
+        return self.json("checkup", "--jobs", "1", *words, code=code)["answers"]
 
 
 class Inputs(Case):
@@ -101,7 +91,7 @@ class Inputs(Case):
 
     def test_no_break_spaces_are_read_as_spaces_with_a_warning(self):
         for line in "election-timeout: \xa03000", "election-timeout\xa0: 3000", "election-timeout: 3000\xa0":
-            said = self.quorate("checkup", "--dry-run", "--json", self.file(f"snapshot-count: 9\n{line}\n"))
+            said = self.stdout("checkup", "--dry-run", "--json", self.file(f"snapshot-count: 9\n{line}\n"))
             self.assertEqual(json.loads(said)["cluster"]["flags"]["election-timeout"], "3000", line)
             self.assertIn(":2: no-break spaces", said)
         self.assertEqual(self.cluster(self.file("snapshot-count: 9\nnote: a:\xa0b\n"))["flags"]["snapshot-count"], "9")
@@ -113,13 +103,13 @@ class Inputs(Case):
                      "services:\n  e: {image: etcd, command: [etcd, {--name: a}]}\n",
                      "[Service]\nETCD_NAME=a\nExecStart=/bin/etcd\n",
                      "ETCD_NAME=a\nETCD_ELECTION_TIMEOUT 3000\n"):
-            self.assertIn(":2: this is ignored", self.quorate("checkup", "--dry-run", self.file(text)), text)
+            self.assertIn(":2: this is ignored", self.stdout("checkup", "--dry-run", self.file(text)), text)
 
     def test_the_bugs_are_listed_whatever_is_asked(self):
         version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
         file = self.file("ETCD_DATA_DIR=/var/lib/etcd\n")
         for *words, listed in (("--dry-run", version), ("--only=leader-dies", "--dry-run", version), ("--only=state", None)):
-            result = json.loads(self.quorate("checkup", file, "--json", *words))
+            result = self.json("checkup", file, *words)
             self.assertEqual(result["bugs_version"], listed)
             [bug] = [bug for bug in result["bugs"] if bug["name"] == "stale-read"]
             self.assertEqual(bug["corrected_in"] is None, listed is None)
@@ -130,7 +120,7 @@ class Inputs(Case):
         for name in "quota.yaml", "index.html", "checkup.json":
             own = self.dir / "checkup" / name
             own.write_text("mine")
-            self.assertIn(name + " was not written by Quorate", self.quorate("checkup", "--dry-run", code=2))
+            self.assertIn(name + " was not written by Quorate", self.refusal("checkup", "--dry-run"))
             self.assertEqual(own.read_text(), "mine")
             own.unlink()
 
@@ -157,10 +147,10 @@ class Inputs(Case):
                 ("--metrics", METRICS[:120], ":4: this metric is cut"),
                 ("--members", self.file(TALOS), "--metrics", METRICS.replace("a1", "ff"), "ff is not a voter"),
                 ("--backup", METRICS, "not an etcd database")):
-            self.assertIn(cause, self.quorate("checkup", *option, self.file(text), code=2))
+            self.assertIn(cause, self.refusal("checkup", *option, self.file(text)))
         with open(self.dir / "large.db", "w") as file:
             file.truncate(257 << 20)
-        self.assertIn("without --backup-keys", self.quorate("checkup", "--backup", "large.db", "--backup-keys", code=2))
+        self.assertIn("without --backup-keys", self.refusal("checkup", "--backup", "large.db", "--backup-keys"))
 
 
 class Answers(Case):
@@ -169,7 +159,7 @@ class Answers(Case):
                                   "--only", "no-fault,site-lost", code=7)
         self.assertEqual((site["question"], site["status"], site["remedy_helps"]), ("site-lost", "act", True))
         self.assertAlmostEqual(calm["event"]["figures"]["latency_p50_ns"]["median"], 47e6, delta=6e6)
-        again = json.loads(self.quorate(*shlex.split(calm["event"]["command"])[1:], "--json"))
+        again = self.json(*shlex.split(calm["event"]["command"])[1:])
         self.assertEqual(again["figures"]["groups"]["writers"]["latency_max_ns"],
                          calm["event"]["figures"]["latency_max_ns"]["worst"])
 
@@ -226,8 +216,8 @@ class Healthy(Case):
         status = "".join(f"{name}:2379, {id}, {version}, 25 kB, {str(id == 'a1').lower()}, false, 2, 9, 9,\n"
                          for name, id in (("a", "a1"), ("b", "b2"), ("c", "c3")))
         # Without pre-vote, etcd 3.4 gives a reason to act.
-        result = json.loads(self.quorate("checkup", "--json", "--jobs", "1", "--status", self.file(status),
-                                         self.file("pre-vote: true\n")))
+        result = self.json("checkup", "--jobs", "1", "--status", self.file(status),
+                           self.file("pre-vote: true\n"))
         self.assertLessEqual({answer["status"] for answer in result["answers"]}, {"ok", "expected"})
         self.assertEqual({bug["event"]["runs"] for bug in result["bugs"]}, {0})
         page = (self.dir / "checkup/index.html").read_text()
@@ -252,7 +242,7 @@ class Bugs(Case):
         bugs = {bug["name"]: bug for bug in json.loads(done.stdout)["bugs"]}
         self.assertEqual([bugs[name][trial]["result"] for name in (cured, uncured, "stale-read") for trial in ("event", "workaround")],
                          ["shows", "avoids it", "shows", "shows", "not played", "not played"])
-        self.assertIn(cured + ", a bug of", self.quorate(*shlex.split(bugs[cured]["event"]["command"])[1:], code=1))
+        self.assertIn(cured + ", a bug of", self.stdout(*shlex.split(bugs[cured]["event"]["command"])[1:], code=1))
 
 
 class Data(Case):
@@ -275,13 +265,13 @@ class Data(Case):
         for revision, code, words in (1, 7, "the cluster is empty, but its backup has keys"), (9, 0, "is healthy"):
             status = {"header": {"member_id": 0xa1, "revision": revision}, "leader": 0xa1, "version": "3.5.30", "dbSize": 20000}
             status = self.file(json.dumps([{"Endpoint": "n1:2379", "Status": status}]))
-            self.assertIn(words, self.quorate("checkup", "--only=state", "--members", members, "--status", status, "--backup", backup, code=code))
+            self.assertIn(words, self.stdout("checkup", "--only=state", "--members", members, "--status", status, "--backup", backup, code=code))
         large = self.file(backup.read_bytes())
         with open(self.dir / large, "r+b") as file:
             file.truncate(8 << 30)
         self.assertEqual(self.cluster("--backup", large), self.cluster("--backup", backup))
         damaged = self.file(backup.read_bytes().replace(b"hunter2", b"hunter3"))
-        self.assertIn("checksum is wrong", self.quorate("checkup", "--backup", damaged, code=2))
+        self.assertIn("checksum is wrong", self.refusal("checkup", "--backup", damaged))
         self.assertIn("<h1>Needs attention: the backup is corrupt", (self.dir / "checkup/index.html").read_text())
 
     def test_a_bug_is_ruled_out_by_the_features_that_it_needs_and_not_by_its_name(self):
@@ -317,7 +307,7 @@ expect:
   - {at: end, database-used-bytes: "> 0", pending-proposals: "< 5", backend-commit-p99: "> 0s"}
 """)
         self.quorate("run", file, *ON, "--twice")
-        self.assertIn("`data` needs --on sim:etcd", self.quorate("run", file, code=2))
+        self.assertIn("`data` needs --on sim:etcd", self.refusal("run", file))
 
 
 unittest.main()

@@ -11,7 +11,9 @@ import unittest
 from diagnosis_score import EVIDENCE, Truth, check, score
 from generated_states import draw, simulate
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 # A moved member, a corrupt WAL and database, a full quota, no fault, and some pairs.
 SEEDS = 12, 22, 24, 34, 50, 79, 103, 148, 266, 349
 
@@ -33,11 +35,7 @@ def survey(root, seeds):
         print(evidence, dict(counts))
 
 
-class Case(unittest.TestCase):
-    """CMake declares a test for each class that derives from Case."""
-
-
-class Sample(Case):
+class Sample(BaseCase):
     def test_no_wrong_cause_no_false_all_clear_and_no_needless_loss(self):
         for seed in SEEDS:
             with self.subTest(state=draw(seed)), tempfile.TemporaryDirectory() as directory:
@@ -48,7 +46,7 @@ class Sample(Case):
                     self.assertTrue(evidence != "all" or any(named) or not named, "no fault is named")
 
 
-class Stall(Case):
+class Stall(BaseCase):
     def test_each_kind_of_evidence_gives_the_settings_of_a_joiner(self):
         for security, restarts in ("plain", []), ("tls", ["n1"]), ("password", []), ("password", ["n1"]):
             with tempfile.TemporaryDirectory() as name:

@@ -7,14 +7,15 @@ import gzip
 import json
 import pathlib
 import re
-import shutil
 import sqlite3
 import subprocess
 import sys
 import tempfile
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
 IDS = {"ann": "a1", "bob": "b2", "cy": "c3"}
 START = datetime.datetime(2026, 1, 2, 10, tzinfo=datetime.timezone.utc)
 HEALTHY = "version: 1\nscenario: logs\nmembers: 3\nprobe: {put: 2s}\naudit: none\n"
@@ -163,19 +164,11 @@ class Run:
                 said, [(c, d) for c, d in said if not any(a - early <= c and d <= b + late for a, b in true)])
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
-
-    def quorate(self, *words, stdin=""):
-        return subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True, input=stdin)
-
+class Case(BaseCase):
     def checkup(self, files, *words):
         for name, content in files.items():
-            (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.dir / name).write_bytes(content if isinstance(content, bytes) else content.encode())
-        return self.quorate("checkup", *dict.fromkeys(name.split("/")[0] for name in files), "--only", "state", *words)
+            self.write(name, content)
+        return self.attempt("checkup", *dict.fromkeys(name.split("/")[0] for name in files), "--only", "state", *words)
 
     def result(self, files):
         done = self.checkup(files, "--json", "--dry-run")
@@ -223,7 +216,7 @@ class Forms(Case):
         logs = self.logs()
         self.assert_outage({"ann": logs["ann"].replace("\n", "\r\n").encode("utf-16"), "bob": "$ kubectl logs\n" + logs["bob"],
                             "cy": logs["cy"], "cy.1": "".join(logs["cy"].splitlines(True)[:9])})
-        self.assertIn("1 time without a leader", self.quorate("checkup", "-", "--only", "state", stdin="".join(logs.values())).stdout)
+        self.assertIn("1 time without a leader", self.attempt("checkup", "-", "--only", "state", input="".join(logs.values())).stdout)
 
     def test_a_file_that_cannot_be_used_gets_the_cause(self):
         log = self.logs()["ann"]
@@ -325,7 +318,7 @@ class Statements(Case):
         log = self.logs(edit=lambda name, lines: [(0, "compacted"), (1, "received signal; shutting down")])["ann"]
         error = "tocommit(9) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"
         for line, has_lead in (zap("ann", 2, "failed to close", error=error), False), (f"panic: {error}", True):
-            done = self.quorate("explain", "-", "--json", stdin=log + line)
+            done = self.attempt("explain", "-", "--json", input=log + line)
             self.assertEqual(bool(json.loads(done.stdout)["questions"]), has_lead, line)
 
     def test_a_cause_has_to_be_of_that_member_and_that_time(self):
@@ -361,7 +354,7 @@ class Errors(Case):
         self.assertEqual(done.returncode, 7)
         self.assertRegex(done.stdout, r"2 times in 8.0s, until 2026-01-02 10:00:09 \(ann.log:3\)\s+strange: a 2 \[no known cause")
         self.assertNotIn("They show no", done.stdout)
-        self.assertEqual(json.loads(self.quorate("explain", "-", "--json", stdin=log).stdout)["errors"][0]["count"], 2)
+        self.assertEqual(json.loads(self.attempt("explain", "-", "--json", input=log).stdout)["errors"][0]["count"], 2)
 
     def test_errors_in_each_format(self):
         for line in ("2026-01-02 10:00:00.000000 E | wal: failed to frob", "Jan 02 10:00:00 ann etcd[7]: failed to frob",
@@ -506,7 +499,7 @@ class Errors(Case):
 
     def test_a_log_alone_shows_no_further_member_and_gets_no_what_if(self):
         (self.dir / "ann.log").write_text(zap("ann", 0, "failed to save", error="crc mismatch").replace('"info"', '"fatal"'))
-        result = json.loads(self.quorate("checkup", "ann.log", "--json").stdout)
+        result = json.loads(self.attempt("checkup", "ann.log", "--json").stdout)
         self.assertEqual((result["answers"], len(result["state"]["members"])), ([], 1))
         self.assertIn("do not tell how many voters", result["state"]["overview"])
         self.assertEqual({step["commands"] for finding in result["state"]["findings"] for step in finding["steps"]}, {""})
@@ -582,7 +575,7 @@ class Ends(Case):
 class Truth(Case):
     def simulate(self, scenario):
         (self.dir / "s.yaml").write_text(scenario)
-        done = self.quorate("run", "s.yaml", "--on", "sim:etcd", "--db", "run.db")
+        done = self.attempt("run", "s.yaml", "--on", "sim:etcd", "--db", "run.db")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return Run(self.dir / "run.db")
 
@@ -596,9 +589,9 @@ class Truth(Case):
         logs = self.simulate(HEALTHY + "until: 3s\n").logs
         self.assertEqual(self.result(logs)["state"]["findings"], [])
         for log in logs.values():
-            self.assertEqual(json.loads(self.quorate("explain", "-", "--json", stdin=log).stdout), {"questions": []})
+            self.assertEqual(json.loads(self.attempt("explain", "-", "--json", input=log).stdout), {"questions": []})
         slow = logs["n1"] + zap("n1", 0, "slow fdatasync")
-        self.assertEqual([q["name"] for q in json.loads(self.quorate("explain", "-", "--json", stdin=slow).stdout)["questions"]], ["slow-disk"])
+        self.assertEqual([q["name"] for q in json.loads(self.attempt("explain", "-", "--json", input=slow).stdout)["questions"]], ["slow-disk"])
 
 
 if sys.argv[1:2] == ["--compare"]:

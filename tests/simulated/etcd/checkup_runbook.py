@@ -7,13 +7,13 @@ import os
 import pathlib
 import re
 import shlex
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
-COLLECT = pathlib.Path(__file__).resolve().parents[3] / "examples/checkup/collect"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ROOT, BaseCase
+
+COLLECT = ROOT / "examples/checkup/collect"
 SCENARIO = """version: 2
 scenario: state
 members: {members}
@@ -53,23 +53,15 @@ def as_commands(step):
     return f"{command}\n"
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        self.dir = pathlib.Path(directory.name)
-
-    def quorate(self, *words):
-        return subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True)
-
+class Case(BaseCase):
     def finding(self, members, timeline):
         urls = {f"n{i}": f"http://10.0.0.{i}:2379" for i in range(1, members + 1)}
         (self.dir / "state.yaml").write_text(SCENARIO.format(members=members, steps="\n".join(f"  - {step}" for step in timeline)))
         (self.dir / "collect.sh").write_text(PRELUDE + COLLECTION.format(collect=COLLECT, urls=" ".join(map("=".join, urls.items())), names=" ".join(urls)))
-        done = self.quorate("run", "state.yaml", "--on=sim:etcd", "--story", "--files=out", f"--host-file={COLLECT}", "--", "bash", "collect.sh")
+        done = self.attempt("run", "state.yaml", "--on=sim:etcd", "--story", "--files=out", f"--host-file={COLLECT}", "--", "bash", "collect.sh")
         collected = list(self.dir.glob("out/*/files"))
         self.assertEqual(len(collected), 1, done.stdout + done.stderr)
-        return json.loads(self.quorate("checkup", collected[0], "--only=state", "--json").stdout)["state"]["findings"][0]
+        return json.loads(self.attempt("checkup", collected[0], "--only=state", "--json").stdout)["state"]["findings"][0]
 
     def assert_cured(self, members, timeline, title, repaired, condition):
         finding = self.finding(members, timeline)
@@ -80,7 +72,7 @@ class Case(unittest.TestCase):
         if not os.environ.get("QUORATE_ALL"):  # a step that names a command gives each login one row, which is cheaper
             steps = "\n".join(f"  - {step}" for step in [*timeline, "{await-command: 1}"])
             (self.dir / "state.yaml").write_text(SCENARIO.format(members=members, steps=steps))
-        done = self.quorate("runbook", "state.yaml", "--faults=interrupt", "--jobs=1", "--json", "--", "bash", "steps.sh")
+        done = self.attempt("runbook", "state.yaml", "--faults=interrupt", "--jobs=1", "--json", "--", "bash", "steps.sh")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         # A script that ends with an error can be safe, but has not cured the cluster.
         cases = json.loads(done.stdout)["cases"]

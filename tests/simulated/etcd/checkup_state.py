@@ -5,10 +5,11 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 IDS = {"ann": 0xa1, "bob": 0xb2, "cy": 0xc3}
 GIB = 1 << 30
 LOST = "has already been bootstrapped"
@@ -22,11 +23,11 @@ def link(name, peer):
     return f'etcd_network_active_peers{{Local="{IDS[name]:x}",Remote="{IDS[peer]:x}"}}'
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
         """Describes a healthy cluster, which ann leads."""
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
+        super().setUp()
+        self.env = {"PATH": str(self.dir)}
         self.files = {"members": "".join(f"{id:x}, started, {name}, http://{name}:2380, http://{name}:2379, false\n"
                                          for name, id in IDS.items())}
         self.status, self.metrics = {}, {}
@@ -46,9 +47,6 @@ class Case(unittest.TestCase):
         for peer in self.status:
             self.metrics[peer][link(peer, name)] = 0
 
-    def quorate(self, *words):
-        return subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True, env={"PATH": str(self.dir)})
-
     def checkup(self, *words):
         files = {f"{name}/metrics": "".join(f"{key} {value}\n" for key, value in page.items())
                  for name, page in self.metrics.items()}
@@ -56,10 +54,8 @@ class Case(unittest.TestCase):
                                   for name in IDS if name not in self.status)
         files["status"] += json.dumps([{"Endpoint": f"{name}:2379", "Status": row} for name, row in self.status.items()])
         for name, text in {**files, **self.files}.items():
-            path = self.dir / "cluster" / name
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text)
-        return self.quorate("checkup", "cluster", *words)
+            self.write(f"cluster/{name}", text)
+        return self.attempt("checkup", "cluster", *words)
 
     def assert_healthy(self):
         done = self.checkup("--only", "state")
@@ -93,7 +89,7 @@ class Members(Case):
     def test_health_needs_evidence(self):
         self.assert_healthy()
         self.assertEqual(self.checkup().returncode, 6)
-        said = self.quorate("checkup", "--members", "cluster/members").stdout
+        said = self.attempt("checkup", "--members", "cluster/members").stdout
         self.assertRegex(said, "^Cannot tell: the files do not show whether")
         self.assertNotIn("survives", said)
         self.files["status"] = '[{"Endpoint":'
@@ -107,13 +103,13 @@ class Members(Case):
                                      for name in IDS), "rejected the credentials")):
             self.files["status"] = text
             self.assert_first(title, [], ["restore"])
-            self.assertEqual(self.quorate("checkup", "--status", "cluster/status", "--only", "state").returncode, 7)
+            self.assertEqual(self.attempt("checkup", "--status", "cluster/status", "--only", "state").returncode, 7)
 
     def test_commands_ask_for_a_name_and_a_unit_that_the_files_lack(self):
         self.kill("cy")
         self.files["cy/unit.txt"] = self.files.pop("cy/etcd.service")
         self.assert_first("cy is unreachable", [r'systemctl stop "\$\{UNIT_CY:\?\}"'])
-        said = self.quorate("checkup", "--status", "cluster/status", "--only", "state").stdout
+        said = self.attempt("checkup", "--status", "cluster/status", "--only", "state").stdout
         self.assertIn('member add "${NAME_CY_2379:?}"', said)
         self.assertNotRegex(said, "name='?http")
 
@@ -225,7 +221,7 @@ class Members(Case):
             done = self.checkup("--only", "state")
             self.assertRegex(done.stdout, severity + " +the peer URL of ann.* is on loopback")
             self.assertEqual(done.returncode, code)
-        self.assertIn("the peer URL of ann is on loopback", self.quorate("plan", "--from", "cluster/members", "add", "di").stderr)
+        self.assertIn("the peer URL of ann is on loopback", self.attempt("plan", "--from", "cluster/members", "add", "di").stderr)
 
     def test_a_founder_that_its_joiner_cannot_reach_needs_another_address(self):
         self.lose_quorum(bob="", cy="")
@@ -242,10 +238,10 @@ class Members(Case):
 
     def test_a_status_alone_gives_no_all_clear_and_no_rebuild_of_an_unknown_cluster(self):
         self.checkup()
-        self.assertRegex(self.quorate("checkup", "--status", "cluster/status", "--only", "state").stdout, "^Cannot tell")
+        self.assertRegex(self.attempt("checkup", "--status", "cluster/status", "--only", "state").stdout, "^Cannot tell")
         for text in "ann:2379, a1, 3.5.30, 20 kB, false, false, 2, 7, 7, etcdserver: no leader", "Error: context deadline exceeded":
             (self.dir / "status").write_text(text)
-            state = json.loads(self.quorate("checkup", "--status", "status", "--only", "state", "--json").stdout)["state"]
+            state = json.loads(self.attempt("checkup", "--status", "status", "--only", "state", "--json").stdout)["state"]
             self.assertIn("do not tell how many voters", state["overview"])
             self.assertRegex(str(state["findings"][0]["steps"]), "added a second.*initial-cluster-state=existing")
             self.assertNotRegex(str(state), "disaster recovery|n2")
@@ -556,7 +552,7 @@ class Histories(Case):
     def test_a_loss_shows_across_the_files_of_a_member_and_in_a_log_alone(self):
         self.files.update({"cy/log.1": life("cy", 0), "cy/log": life("cy", 30, "starting")})
         self.assert_first("cy started again without data")
-        done = self.quorate("checkup", "cluster/cy/log.1", "cluster/cy/log", "--json")
+        done = self.attempt("checkup", "cluster/cy/log.1", "cluster/cy/log", "--json")
         finding = json.loads(done.stdout)["state"]["findings"][0]
         self.assertEqual((done.returncode, finding["name"], {step["commands"] for step in finding["steps"]}), (7, "split-brain", {""}))
         self.files["cy/log.1"] = self.files["cy/log"]
@@ -616,19 +612,19 @@ class Histories(Case):
                                (((1, "true", 90), (2, "false", 90), (3, "false", 91), (1, "true", 92)), "Cannot tell: the members")):
             (self.dir / "table").write_text("".join(f"10.0.0.{i}:2379, a{id}, 3.5.30, 20 kB, {leads}, false, 2, {index}, {index},\n"
                                                     for i, (id, leads, index) in enumerate(rows)))
-            self.assertRegex(self.quorate("checkup", "--status", "table", "--only", "state").stdout, "^" + headline)
+            self.assertRegex(self.attempt("checkup", "--status", "table", "--only", "state").stdout, "^" + headline)
 
     def test_a_table_shows_by_its_terms_which_leader_is_alone(self):
         (self.dir / "table").write_text("".join(f"{name}:2379, {IDS[name]:x}, 3.5.30, 20 kB, {leads}, false, {term}, 9, 9,\n"
                                                 for name, leads, term in (("ann", "true", 3), ("bob", "false", 4), ("cy", "true", 4))))
-        state = json.loads(self.quorate("checkup", "--status", "table", "--only", "state", "--json").stdout)["state"]
+        state = json.loads(self.attempt("checkup", "--status", "table", "--only", "state", "--json").stdout)["state"]
         self.assertEqual([finding["title"] for finding in state["findings"]], ["split brain: ann:2379 runs as a separate cluster"])
 
     def test_members_that_were_each_asked_at_localhost_are_compared(self):
         for revision, titles in (9000, []), (8000, ["the members have different data: a1 and b2 | c3"]):
             self.status["cy"]["header"]["revision"] = revision
             (self.dir / "rows").write_text("".join(json.dumps([{"Endpoint": "localhost:2379", "Status": row}]) + "\n" for row in self.status.values()))
-            said = self.quorate("checkup", "--status", "rows", "--only", "state", "--json").stdout
+            said = self.attempt("checkup", "--status", "rows", "--only", "state", "--json").stdout
             self.assertEqual([finding["title"] for finding in json.loads(said)["state"]["findings"]], titles)
             self.assertNotIn("localhost", said)
 
@@ -657,7 +653,7 @@ class Histories(Case):
         (self.dir / "table").write_text("".join(f"http://{host}:2379, a1, 3.5.30, 20 kB, true, false, 2, 9, 9,\n" for host in ("ann", "10.0.0.1")))
         for urls, is_healthy in ("http://ann:2379,http://10.0.0.1:2379", True), ("http://ann:2379", False):
             (self.dir / "list").write_text(f"a1, started, ann, http://ann:2380, {urls}, false\n")
-            said = self.quorate("checkup", "--members", "list", "--status", "table", "--only", "state", "--json").stdout
+            said = self.attempt("checkup", "--members", "list", "--status", "table", "--only", "state", "--json").stdout
             self.assertEqual(json.loads(said)["state"]["healthy"], is_healthy)
 
 
@@ -730,7 +726,7 @@ class Settings(Case):
         script = "A=red\nP=$A=http://a:1\nP=${P},${B:-x}=http://b:1\netcd --name ${A} --initial-cluster ${P}\n"
         for start, names in ("B=green\n", ["red", "green"]), ("", ["red"]), ("B=$C\nC=$B\n", ["red"]):
             (self.dir / "start.sh").write_text(start + script)
-            said = self.quorate("checkup", "start.sh", "--only", "state", "--json").stdout
+            said = self.attempt("checkup", "start.sh", "--only", "state", "--json").stdout
             self.assertEqual([member["name"] for member in json.loads(said)["state"]["members"]], names)
             self.assertEqual("not filled in" in said, "green" not in names)
 
@@ -744,7 +740,7 @@ class Settings(Case):
                            ("{{- if .Values.x }}\n", "helm template"), ("NODE=a\n", "docker compose config"),
                            (self.files["members"], "as --members"), ("a:1, a1, 3.5.30, 20 kB, true, false, 2, 7, 7,\n", "as --status")):
             (self.dir / "file").write_text(text)
-            done = self.quorate("checkup", "file")
+            done = self.attempt("checkup", "file")
             self.assertEqual((done.returncode, cure in " ".join(done.stderr.split())), (2, True), done.stderr)
 
     def test_bugs_are_those_of_the_oldest_member_and_the_worst_come_first(self):
@@ -772,14 +768,14 @@ class Settings(Case):
                                   ("prober detected unhealthy status: x509: certificate is valid for a, not b", "expired-certificate"),
                                   ("lost TCP streaming connection with remote peer: tls: unknown certificate authority", "new-authority"),
                                   ("INFO: demoted self because failed to update leader lock in DCS", "lease-holder")):
-            self.assertEqual(json.loads(self.quorate("explain", message, "--json").stdout)["questions"][0]["name"], question)
+            self.assertEqual(json.loads(self.attempt("explain", message, "--json").stdout)["questions"][0]["name"], question)
 
     def test_scenario_check_warns_of_a_command_that_can_never_succeed(self):
         for step, warning in (("ctl: member add n4 --learner", "--peer-urls"), ("ctl: lease grant", "needs TTL"),
                               ("ctl: snapshot save b.db, via: [n1, n2]", "one member"),
                               ("ctl: member add n4, expect: {exit: 128}", None), ("ctl: snapshot status b.db", None)):
             (self.dir / "s.yaml").write_text(f"version: 1\nscenario: s\nmembers: 3\ntimeline: [{{at: 1s, {step}}}]\n")
-            done = self.quorate("scenario", "check", "s.yaml")
+            done = self.attempt("scenario", "check", "s.yaml")
             self.assertEqual((done.returncode, "never succeed" in done.stderr), (0, warning is not None), done.stderr)
             self.assertIn(warning or "", " ".join(done.stderr.split()))
 

@@ -1,29 +1,16 @@
 """A correct etcd passes, and a failure names its own bug, call and beginning: culprits.py QUORATE [TEST]."""
-import os
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-UNSAFE, ABORTED = 1, 5
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ABORTED, UNSAFE, BaseCase
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def scenario(self, head, *steps):
-        timeline = "".join(f"  - {{{step}}}\n" for step in steps)
-        pathlib.Path("s.yaml").write_text(f"version: 2\nscenario: s\n{head}\ntimeline:\n{timeline}")
-        return "s.yaml"
-
+class Case(BaseCase):
     def run_etcd(self, *words, code=0):
-        done = subprocess.run([QUORATE, "run", "--on=sim:etcd", *words], text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout
+        return self.stdout("run", "--on=sim:etcd", *words, code=code)
 
     def evidence(self, said):
         return said[said.index("\nFAIL"):said.index("\nwhen:")]
@@ -32,20 +19,20 @@ class Case(unittest.TestCase):
 class CorrectEtcd(Case):
     def test_a_rejected_addition_and_promotion_add_no_voter(self):
         add = "ctl: 'member add n4 --learner --peer-urls=${n4.peer}', via: n1"
-        self.run_etcd(self.scenario(
+        self.run_etcd(self.write_scenario(
             "members: [n1, n2, n3]\nleader: n1", f"at: 0s, {add}, expect: ok",
             "ctl: 'member remove ${n4.id}', via: n1, expect: ok", f"{add}, expect: {{error: member not found}}",
             "ctl: 'member promote ${n4.id}', via: n1", "calls: {Put: {key: a}, times: 10}, expect: ok"))
 
     def test_a_vote_may_be_discarded_with_the_queue_of_a_dead_stream(self):
-        self.run_etcd(self.scenario(
+        self.run_etcd(self.write_scenario(
             "members: [n1, n2, n3]\nleader: n1\nboot: quick\nuntil: 2500ms\n"
             "flags: {election-timeout: 300, heartbeat-interval: 30}",
             "at: 100ms, pause: {member: n1, in: 'rafthttp.(*streamWriter).close'}, for: 1200ms",
             "at: 200ms, crash: n3, for: 200ms", "at: 600ms, transfer: n2", "at: 1200ms, transfer: n3"))
 
     def test_a_panic_ends_the_process_within_milliseconds(self):
-        file = self.scenario("members: [n1]\nboot: quick\nflags: {strict-reconfig-check: false}\nuntil: 2s",
+        file = self.write_scenario("members: [n1]\nboot: quick\nflags: {strict-reconfig-check: false}\nuntil: 2s",
                              "at: 1s, ctl: 'member remove ${n1.id}', via: n1")
         for seed in range(1, 4):
             said = self.run_etcd(file, f"--seed={seed}", code=ABORTED)
@@ -53,7 +40,7 @@ class CorrectEtcd(Case):
 
     def test_an_added_member_with_old_data_exits_as_the_removed_one(self):
         """The first n3 never serves, so only its log shows its ID."""
-        file = self.scenario(
+        file = self.write_scenario(
             "members: [n1, n2, n3]\nboot: cold\nuntil: 2500ms\n"
             "flags: {strict-reconfig-check: false, heartbeat-interval: 30, election-timeout: 150}",
             "at: 0s, start: n3", "at: 200ms, crash: n3", "at: 300ms, start: [n1, n2]",
@@ -83,7 +70,7 @@ class KnownBugs(Case):
 
 class Beginnings(Case):
     def test_the_evidence_has_the_step_at_which_an_exit_begins(self):
-        said = self.run_etcd(self.scenario("members: [n1]\nboot: quick\nuntil: 2s", "at: 100ms, crash: n1",
+        said = self.run_etcd(self.write_scenario("members: [n1]\nboot: quick\nuntil: 2s", "at: 100ms, crash: n1",
                                            "at: 1500ms, start: {member: n1, flags: {log-outputs: /none/log}}"),
                              code=ABORTED)
         self.assertRegex(self.evidence(said), r"1\.500 +step: start n1")

@@ -5,29 +5,21 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-PROTOS = pathlib.Path(__file__).resolve().parents[3] / "core/pb"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ABORTED, QUORATE, ROOT, UNSAFE, BaseCase
+
+PROTOS = ROOT / "core/pb"
 ETCD = "sim:etcd"
-UNSAFE, ABORTED = 1, 5
 ALL = "QUORATE_ALL" in os.environ
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Case(BaseCase):
     def scenario(self, until, more=""):
         pathlib.Path("s.yaml").write_text("version: 1\nscenario: s\nmembers: 1\nflags: {bcrypt-cost: 4, enable-v2: true}\n"
                                           f"load: {{mix: {{random-edges: 1}}}}\nuntil: {until}\n{more}\n")
         return "s.yaml"
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return json.loads(done.stdout) if "--json" in words else done.stdout
 
 
 class EdgeValues(Case):
@@ -36,7 +28,7 @@ class EdgeValues(Case):
 
     def test_every_rpc_of_etcd_is_called(self):
         self.quorate("run", self.scenario("300s"), "--db=run.db")
-        calls = self.quorate("replay", "--db=run.db", "--calls", "--json")["calls"]
+        calls = self.json("replay", "--db=run.db", "--calls")["calls"]
         called = {call["method"] for call in calls if call["client"] == "load-1.1"}
         declared = {name for file in ("rpc", "lock", "election")
                     for name in re.findall(r"^ *rpc (\w+)", (PROTOS / f"{file}.proto").read_text(), re.M)}
@@ -46,19 +38,19 @@ class EdgeValues(Case):
         self.assertLessEqual({"MemberAdd", "MemberUpdate", "MemberRemove"}, changes)
 
     def test_a_crash_of_etcd_is_found_with_its_request(self):
-        said = self.quorate("run", self.scenario("1500ms"), "--on", ETCD, "--seed=16", code=ABORTED)
+        said = self.stdout("run", self.scenario("1500ms"), "--on", ETCD, "--seed=16", code=ABORTED)
         self.assertIn("exited by itself with code 2 during Alarm {action: 3, ", said)
         self.assertIn("known:   unknown-alarm-action-panics", said)
 
     def test_the_same_requests_crash_nothing_if_the_known_bugs_are_avoided(self):
-        said = self.quorate("campaign", self.scenario("1500ms", "avoid: [edge-values]"), "--on", ETCD, "--seeds=16..16",
-                            "--known=etcd-bugs")
+        said = self.stdout("campaign", self.scenario("1500ms", "avoid: [edge-values]"), "--on", ETCD, "--seeds=16..16",
+                           "--known=etcd-bugs")
         self.assertNotIn("node/exit", said)
 
     def test_avoiding_one_value_leaves_the_others(self):
         def requests(avoid):
             self.quorate("run", self.scenario("300s", f"avoid: [{avoid}]"), f"--db={avoid}.db")
-            return self.quorate("replay", f"--db={avoid}.db", "--calls")
+            return self.stdout("replay", f"--db={avoid}.db", "--calls")
 
         values = {"unknown-alarm-actions": r"Alarm[^{]*\{action: -?\d", "unknown-sort-targets": r"Range[^{]*\{key: \S+ sort_target: -?\d",
                   "long-names": r"(User|Role)Add[^{]*\{name: .{0,30}32769"}
@@ -74,7 +66,7 @@ class EdgeValues(Case):
                  "invalid-member-update-panics": True, "json-null-item-panics": is_3_4, "gateway-watch-leaks": True,
                  "invalid-peer-version-panics": True, "empty-lease-lookup-panics": True,
                  "huge-snapshot-length-panics": is_3_4}
-        rows = self.quorate("bugs", "--only", ",".join(shows), "--jobs=1", "--json")["bugs"]
+        rows = self.json("bugs", "--only", ",".join(shows), "--jobs=1")["bugs"]
         self.assertEqual({row["name"]: row["result"] == "shows" for row in rows}, shows)
 
     def test_a_hash_that_was_kept_for_revision_zero_is_a_known_bug(self):
@@ -82,7 +74,7 @@ class EdgeValues(Case):
                                           "{calls: [{Compact: {physical: true}}, {Compact: {revision: 2, physical: true}}, "
                                           "{Put: {key: a}}, 100ms, {HashKV: {}}]}]\n")
         keeps_hashes = b"Version: 3.4." not in subprocess.check_output(["etcd", "--version"])
-        said = self.quorate("run", "s.yaml", "--on", ETCD, code=UNSAFE if keeps_hashes else 0)
+        said = self.stdout("run", "s.yaml", "--on", ETCD, code=UNSAFE if keeps_hashes else 0)
         self.assertEqual("known:   compaction-at-zero-alarms" in said, keeps_hashes)
 
 
@@ -102,7 +94,7 @@ class Cluster(Case):
 
 class Baseline(Case):
     def responses(self, file, on, baseline, seeds):
-        said = self.quorate("campaign", file, "--on", on, "--baseline", baseline, f"--seeds={seeds}", "--jobs=1", "--json")
+        said = self.json("campaign", file, "--on", on, "--baseline", baseline, f"--seeds={seeds}", "--jobs=1")
         return said["baseline"]["responses"]
 
     def test_a_server_does_not_differ_from_itself(self):

@@ -1,41 +1,25 @@
 """Failpoints in the etcd of PATH, and the commands for people who change etcd: failpoints.py QUORATE [TEST]."""
-import json
 import os
+import pathlib
 import re
 import shlex
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ABORTED, INVALID, STALLED, UNDECIDED, UNSAFE, BaseCase
+
 ON = "--on", "sim:etcd"
-UNSAFE, INVALID, STALLED, ABORTED, UNDECIDED = 1, 2, 3, 5, 6
 
 
 def trace_hash(said):
     return re.search(r"^trace-hash: (\w+)", said, re.M)[1]
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.dir = folder.name
-
-    def write(self, name, text):
-        with open(os.path.join(self.dir, name), "w") as file:
-            file.write(text)
-        return name
-
+class Case(BaseCase):
     def scenario(self, *steps, head="", members=1):
-        lines = "".join(f"  - {{{step}}}\n" for step in steps)
-        return self.write("own.yaml", f"version: 1\nscenario: own\nmembers: {members}\n{head}\ntimeline:\n{lines}")
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+        return self.write_scenario(f"members: {members}\n{head}", *steps, name="own", version=1)
 
 
 class Failpoints(Case):
@@ -145,14 +129,14 @@ class Races(Case):
                  "dropped-expiry-waits", "initial-check-waits", "backup-reads-replaced-database",
                  "auto-tls-files-not-synced", "backup-never-ends", "read-error-discards-snapshot",
                  "status-panics-removed-member"]
-        rows = self.quorate("bugs", "--only", ",".join(names), "--jobs", "1", "--json")["bugs"]
+        rows = self.json("bugs", "--only", ",".join(names), "--jobs", "1")["bugs"]
         self.assertEqual({row["name"]: row["result"] for row in rows}, dict.fromkeys(names, "shows"))
         for name, code in ("auth-reads-closed-database", ABORTED), ("first-boot-interrupted", STALLED):
             self.assertNotIn("known:", self.quorate("run", "etcd-" + name, *ON, "--flag", "log-level=warn", code=code))
 
     def test_the_bugs_of_leases_and_replays_in_3_4_show_only_there(self):
         names = "former-leader-describes-lease,refused-put-applied,write-refused-by-alarm-applied"
-        rows = self.quorate("bugs", "--only", names, "--jobs", "1", "--json")["bugs"]
+        rows = self.json("bugs", "--only", names, "--jobs", "1")["bugs"]
         is_old = b"Version: 3.4." in subprocess.check_output(["etcd", "--version"])
         self.assertEqual([row["result"] == "shows" for row in rows], [is_old] * 3)
 
@@ -203,20 +187,20 @@ class Races(Case):
                                       self.quorate("run", name, *ON, "--trace")) for name in (file, "recorded.yaml"))
         self.assertGreater(len(drawn), 5)
         self.assertEqual(drawn, recorded)
-        never = {name for package in self.quorate("campaign", file, *ON, "--json")["packages"]
+        never = {name for package in self.json("campaign", file, *ON)["packages"]
                  for name in package["never_ran"]}
         self.assertIn("auth.(*authStore).UserAdd", never)
         self.assertNotIn("backend.defragdb", never)
 
     def test_a_sweep_crashes_before_each_call_of_the_step(self):
         file = self.scenario("at: 1s, ctl: put a 1, as: put", "at: 2s, ctl: put b 1")
-        said = self.quorate("sweep", file, *ON, "--member", "n1", "--step", "put", "-o", "sweep.yaml", "--json")
+        said = self.json("sweep", file, *ON, "--member", "n1", "--step", "put", "-o", "sweep.yaml")
         self.assertEqual((said["runs"], said["caveats"]), (2, []))
         self.assertIn("crashes before sync of", self.quorate("run", "sweep.yaml", *ON, "--case", "2"))
 
     def test_known_bugs_with_one_identifier_are_compared_by_their_names(self):
         bugs = "calls-need-no-user", "watch-from-key-skips-permissions"
-        said = self.quorate("campaign", *(f"etcd-{bug}" for bug in bugs), "--seeds", "1", *ON, "--baseline", "sim:etcd", "--json")
+        said = self.json("campaign", *(f"etcd-{bug}" for bug in bugs), "--seeds", "1", *ON, "--baseline", "sim:etcd")
         self.assertLessEqual({(bug, "auth/permitted") for bug in bugs},
                              {(row["failure"], row["identifier"]) for row in said["baseline"]["failures"]})
 
@@ -224,7 +208,7 @@ class Races(Case):
         words = "campaign", "etcd-role-has-permission-twice", "--seeds", "1"
         for on, baseline, code, side in [("sim:etcd", "sim", 1, "tested"), ("sim", "sim:etcd", 0, "baseline"),
                                          ("sim:etcd", "sim:etcd", 0, "both")]:
-            said = self.quorate(*words, "--on", on, "--baseline", baseline, "--json", code=code)
+            said = self.json(*words, "--on", on, "--baseline", baseline, code=code)
             self.assertEqual([(row["failure"], row["fails_on"]) for row in said["baseline"]["failures"]],
                              [("role-has-permission-twice", side)])
         self.quorate("campaign", "etcd-first-boot-interrupted", self.scenario("ctl: put a 1"), *ON, "--baseline", "sim",

@@ -6,8 +6,9 @@ import subprocess
 import sys
 import unittest
 
-sys.argv.pop(1)
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ROOT, BaseCase
+
 NEMESIS = ROOT / "sim/run/nemesis"
 
 
@@ -39,10 +40,7 @@ def listed_patterns():
     return [pattern for cell in re.findall(r"^\| (`.*?) \| \S.* \|$", section, re.M) for pattern in re.findall(r"`(.*?)`", cell)]
 
 
-Case = unittest.TestCase
-
-
-class Table(Case):
+class Table(BaseCase):
     def test_each_flag_is_either_picked_or_listed_with_a_reason(self):
         flags, picked = flags_of_etcd(), picked_flags()
         listed = {flag for pattern in listed_patterns() for flag in fnmatch.filter(flags | picked, pattern)}

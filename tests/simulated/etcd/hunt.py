@@ -7,40 +7,32 @@ import shutil
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, QUORATE, UNMET, UNSAFE, BaseCase
+
 ETCD = "--on=sim:etcd"
-UNSAFE, INVALID, UNMET = 1, 2, 7
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
+        self.env["QUORATE_TEST_RUN_TIME"] = "1s"  # for a campaign's time limit, each run takes one second
 
     def scenario(self, text, path="s.yaml"):
-        file = pathlib.Path(path)
-        file.parent.mkdir(exist_ok=True)
-        file.write_text(f"version: 1\nscenario: {file.stem}\nmembers: 1\n{text}\n")
-        return path
-
-    def quorate(self, *words, code=0):
-        # For a campaign's time limit, each run takes one second.
-        done = subprocess.run([QUORATE, *words], text=True, capture_output=True,
-                              env={**os.environ, "QUORATE_TEST_RUN_TIME": "1s"})
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+        return self.write(path, f"version: 1\nscenario: {pathlib.Path(path).stem}\nmembers: 1\n{text}\n")
 
 
 class Includes(Case):
-    def campaign(self, included, *words, code=0):
+    def campaign(self, included):
+        """Returns the command of a campaign that includes these scenarios."""
         self.scenario("timeline: [{ctl: put a 1}]", "own/mine.yaml")
         pathlib.Path("own/campaign.include").write_text(included)
-        return self.quorate("campaign", "own", "--jobs=1", *words, code=code)
+        return "campaign", "own", "--jobs=1"
 
     def runs(self, included, *words):
-        return {row["scenario"]: row["runs"] for row in self.campaign(included, "--json", *words)["scenarios"]}
+        return {row["scenario"]: row["runs"] for row in self.json(*self.campaign(included), *words)["scenarios"]}
 
     def test_a_weight_gives_no_scenario_more_seeds_than_the_campaign_has(self):
         for limit in [], ["--time=1h"]:
@@ -50,15 +42,15 @@ class Includes(Case):
     def test_a_weight_orders_the_runs_of_a_campaign_with_a_time_limit(self):
         self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", "own/failing.yaml")
         for limit, runs in ([], [2, 1, 1]), (["--time=1h"], [2, 1, 4]):
-            said = self.campaign("two-member-stall.yaml 3\n", "--json", "--seeds=1..9", "--max-failures=2", *limit,
-                                 code=UNMET)
+            said = self.json(*self.campaign("two-member-stall.yaml 3\n"), "--seeds=1..9", "--max-failures=2", *limit,
+                             code=UNMET)
             self.assertEqual([row["runs"] for row in said["scenarios"]], runs)
 
     def test_scenarios_with_a_share_of_the_time_go_first(self):
         self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", "own/failing.yaml")
         for limit, runs in ([], [1, 1, 0]), (["--time=1h"], [9, 1, 1]):
-            said = self.campaign("two-member-stall.yaml 50%\n", "--json", "--seeds=1..9", "--max-failures=1", *limit,
-                                 code=UNMET)
+            said = self.json(*self.campaign("two-member-stall.yaml 50%\n"), "--seeds=1..9", "--max-failures=1", *limit,
+                             code=UNMET)
             self.assertEqual([row["runs"] for row in said["scenarios"]], runs)
 
     def test_the_others_run_when_that_share_is_used_up(self):
@@ -68,7 +60,7 @@ class Includes(Case):
     def test_the_beginning_of_a_round_samples_the_whole_directory(self):
         for number in range(20):
             self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", f"many/s{number:02}.yaml")
-        said = self.quorate("campaign", "many", "--jobs=1", "--json", "--time=1h", "--max-failures=6", code=UNMET)
+        said = self.json("campaign", "many", "--jobs=1", "--time=1h", "--max-failures=6", code=UNMET)
         self.assertEqual({number // 5 for number, row in enumerate(said["scenarios"]) if row["runs"]}, {0, 1, 2, 3})
 
     def test_a_scenario_that_is_also_named_runs_once(self):
@@ -78,8 +70,8 @@ class Includes(Case):
         self.assertEqual(self.runs("store: two-member-stall.yaml\n", "--seeds=1..1"), {"mine": 1})
 
     def test_wrong_lines_are_refused(self):
-        self.assertIn('"nighly.yaml" is not shipped', self.campaign("nighly.yaml\n", "--seeds=1..1", code=INVALID))
-        self.assertIn("a number from 1 to 100", self.campaign("nightly.yaml 0\n", "--seeds=1..1", code=INVALID))
+        self.assertIn('"nighly.yaml" is not shipped', self.quorate(*self.campaign("nighly.yaml\n"), "--seeds=1..1", code=INVALID))
+        self.assertIn("a number from 1 to 100", self.quorate(*self.campaign("nightly.yaml 0\n"), "--seeds=1..1", code=INVALID))
 
     def test_the_hunt_of_a_lone_binary_includes_raft_and_races(self):
         command = shutil.copy(QUORATE, "."), "campaign", "hunt", "--seeds=1..1", "--jobs=1", "--time=10s"
@@ -182,15 +174,15 @@ class Reproducers(Case):
 class Costs(Case):
     def test_a_failure_after_passing_runs_is_reported_and_stored_like_a_first_one(self):
         passing = self.scenario("timeline: [{ctl: put a 1}]")
-        alone, later = (self.quorate("campaign", *before, "etcd-stale-read", ETCD, "--jobs=1", "--seeds=3..3", "--json",
-                                     f"--db={len(before)}.db", code=UNSAFE)["failures"] for before in ([], [passing]))
+        alone, later = (self.json("campaign", *before, "etcd-stale-read", ETCD, "--jobs=1", "--seeds=3..3",
+                                  f"--db={len(before)}.db", code=UNSAFE)["failures"] for before in ([], [passing]))
         self.assertEqual(later, alone)
         self.assertIn("1 summaries, 1 in full", self.quorate("campaign", passing, "etcd-stale-read", ETCD, "--jobs=1", "--seeds=3..3",
                                                              "--db=r.db", code=UNSAFE))
 
     def test_rare_collections_change_the_run_unless_the_user_has_set_the_collector(self):
         def differs(*words):
-            hashes = {self.quorate("run", self.scenario(f"gc: {gc}\ntimeline: [{{ctl: put a 1}}]"), ETCD, "--json", *words)["trace_hash"]
+            hashes = {self.json("run", self.scenario(f"gc: {gc}\ntimeline: [{{ctl: put a 1}}]"), ETCD, *words)["trace_hash"]
                       for gc in ("normal", "rare")}
             return len(hashes) > 1
         self.assertTrue(differs())
@@ -281,7 +273,7 @@ class Configurations(Case):
                              "flags: {max-wals: 3}\ntimeline: [{ctl: put a 1, expect: ok}]\naudit: full")
         picks = set()
         for seed in range(1, 7):
-            run = self.quorate("run", file, ETCD, f"--seed={seed}", "--json")
+            run = self.json("run", file, ETCD, f"--seed={seed}")
             picks.add(run.get("drawn_flags", ""))
             self.assertNotIn("max-wals", run.get("drawn_flags", ""))
         self.assertEqual(len(picks), 6)
@@ -303,14 +295,14 @@ class Configurations(Case):
         self.quorate("campaign", file, ETCD, "--seeds=1..2", "--db=r.db")
         stored = "\n".join(sqlite3.connect("r.db").iterdump())
         for seed in 1, 2:
-            flags = self.quorate("run", file, ETCD, f"--seed={seed}", "--json")["drawn_flags"]
+            flags = self.json("run", file, ETCD, f"--seed={seed}")["drawn_flags"]
             self.assertIn(json.dumps(flags), stored)
 
     def test_backend_batch_limit_is_not_picked_with_an_open_load_of_over_100_requests_per_second(self):
         for rate, picks in (("200/s", True), ("50/s open", True), ("200/s open", False)):
             file = self.scenario(f"configuration: random\navoid: [repeated-urls, unix-socket]\nload: [{{rate: {rate}}}]\n"
                                  "until: 100ms")
-            flags = self.quorate("run", file, ETCD, "--seed=18", "--json")["drawn_flags"]
+            flags = self.json("run", file, ETCD, "--seed=18")["drawn_flags"]
             self.assertEqual("--backend-batch-limit=1" in flags, picks, flags)
 
     def test_options_that_cannot_work_are_refused(self):

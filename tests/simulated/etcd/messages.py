@@ -1,15 +1,14 @@
 """The Raft messages of etcd in traces and results files: messages.py QUORATE [TEST]."""
 import contextlib
-import os
 import pathlib
 import re
 import sqlite3
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 SCENARIO = """version: 1
 scenario: fates
 members: [n1, n2, n3]
@@ -24,14 +23,7 @@ until: 2500ms
 """
 
 
-class Case(unittest.TestCase):
-    def quorate(self, *words):
-        done = subprocess.run([QUORATE, *words], text=True, capture_output=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
-
-class Fates(Case):
+class Fates(BaseCase):
     def heartbeats(self, receiver, first, last):
         """Returns how many milliseconds each heartbeat of this interval took; None if it never arrived."""
         with contextlib.closing(sqlite3.connect("r.db")) as db:
@@ -41,7 +33,6 @@ class Fates(Case):
         return [row[0] for row in rows]
 
     def test_messages_that_look_alike_each_get_their_own_fate(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
         pathlib.Path("s.yaml").write_text(SCENARIO)
         self.quorate("run", "s.yaml", "--on", "sim:etcd", "--db", "r.db")
         self.assertEqual(set(self.heartbeats("n2", 0.51, 0.89)), {None})
@@ -49,7 +40,7 @@ class Fates(Case):
         self.assertGreater(min(self.heartbeats("n3", 1.51, 1.69)), 100)
         self.assertEqual(set(self.heartbeats("n3", 2.01, 2.29)), {None})
 
-        trace = self.quorate("replay", "--db", "r.db", "--kinds", "raft")
+        trace = self.stdout("replay", "--db", "r.db", "--kinds", "raft")
         self.assertIn("the same run as recorded", trace)
         append = re.search(r"(#\d+ n1 -> n2 MsgApp: term \d+, entry (\d+) of term \d+ after \d+ of term \d+, commit \d+); sent",
                            trace[re.search(r"^ +0\.10", trace, re.M).start():])

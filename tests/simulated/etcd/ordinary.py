@@ -9,10 +9,11 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 FEATURES = "learner", "auth", "tls", "proxy", "mixed"
 
 
@@ -48,14 +49,11 @@ def scenario(features):
     return "\n".join([*lines, "timeline:", *(f"  - {{{step}}}" for step in steps), ""])
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def check(self, features):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (folder / "s.yaml").write_text(scenario(features))
+        self.write("s.yaml", scenario(features))
         on = [f"--on=sim:etcd={ETCDS[0]}", f"--program=newer={ETCDS[-1]}"] if "mixed" in features else ["--on=sim:etcd"]
-        done = subprocess.run([QUORATE, "run", "s.yaml", *on], cwd=folder, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        self.quorate("run", "s.yaml", *on)
 
 
 class Features(Case):

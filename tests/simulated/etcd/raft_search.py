@@ -1,36 +1,24 @@
 """The parts of `quorate campaign raft`, on quorated and on the etcd of PATH: raft_search.py QUORATE [TEST]."""
 import collections
-import json
-import os
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 import unittest
 
-SCENARIOS = pathlib.Path(__file__).resolve().parents[3] / "scenarios"
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, ROOT, BaseCase
+
+SCENARIOS = ROOT / "scenarios"
 SIM, ETCD = "--on=sim", "--on=sim:etcd"
-INVALID = 2
 FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Case(BaseCase):
     def scenario(self, text, members="[n1, n2, n3]", flags=""):
-        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\nmembers: {members}\n{FAST % flags}{text}\n")
-        return "s.yaml"
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+        return self.write_scenario(f"members: {members}\n{FAST % flags}{text}", version=1)
 
     def situations(self, file, *words):
-        said = self.quorate("campaign", file, "--json", "--jobs=1", "--known=etcd-bugs", *words)
+        said = self.json("campaign", file, "--jobs=1", "--known=etcd-bugs", *words)
         return {row["name"]: row["times"] for row in said["situations"]}
 
     def recording(self, file, *words):

@@ -6,6 +6,7 @@ import ctypes
 import errno
 import json
 import os
+import pathlib
 import re
 import resource
 import shlex
@@ -13,12 +14,12 @@ import shutil
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 import unittest.mock
 
-ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, BaseCase
+
 COUNTING = os.path.abspath(sys.argv.pop(1))
 ON = "--on", "sim:etcd"
 DIVERGES = os.path.join(ROOT, "scenarios/etcd/etcd-refused-transaction-applied.yaml")
@@ -43,22 +44,9 @@ def trace_hash(said):
     return re.search(r"^trace-hash: (\w+)", said, re.M)[1]
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = tempfile.mkdtemp()
-        self.addCleanup(shutil.rmtree, self.dir)
-
+class Case(BaseCase):
     def scenario(self, *steps, members="[n1]", head="", name="own"):
-        with open(os.path.join(self.dir, name + ".yaml"), "w") as file:
-            file.write(f"version: 1\nscenario: {name}\nmembers: {members}\n{head}\ntimeline:\n")
-            file.writelines(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps)
-        return name + ".yaml"
-
-    def quorate(self, *words, code=0, **how):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, **how)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout
+        return self.write_scenario(f"members: {members}\n{head}", "at: 0s", *steps, name=name, version=1)
 
     def printed(self, said, title, code):
         """Runs the command that the output has after this title."""

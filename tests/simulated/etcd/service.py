@@ -1,26 +1,22 @@
 """The checks stay on beside learners and disk faults, and on stores: service.py QUORATE [TEST]."""
-import os
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 DRIVER = pathlib.Path(__file__).resolve().with_name("broken_store.py")
 HEAD = "version: 1\nscenario: s\nmembers: [%s]\n"
 WRITES = "load: {clients: 1, mix: {put: 1}, rate: 5/s}\n"
 FAST = "leader: n1\nboot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def run_scenario(self, text, platform="sim:etcd", code=0, more=(), members="n1, n2, n3"):
-        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "s.yaml")
-        file.write_text(HEAD % members + text)
-        done = subprocess.run([QUORATE, "run", file, "--on", platform, "--verbose", *more], text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return " ".join(done.stdout.split())
+        file = self.write("s.yaml", HEAD % members + text)
+        return " ".join(self.stdout("run", file, "--on", platform, "--verbose", *more, code=code).split())
 
 
 class Etcd(Case):

@@ -1,20 +1,18 @@
 """Sweeps, the relay, `reaches`, and tables in a campaign: sweeps.py QUORATE [TEST]."""
 import contextlib
-import json
 import os
 import pathlib
 import re
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, QUORATE, ROOT, STALLED, UNDECIDED, UNMET, UNSAFE, BaseCase
+
 ETCD, STORE = "--on=sim:etcd", "--on=sim:store=./driver"
-UNSAFE, INVALID, STALLED, UNDECIDED, UNMET = 1, 2, 3, 6, 7
 FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}\n"
 # A store of one member. Its clients reach it by the Unix socket in SOCKET. A process never changes its first
 # response for the key in STALE.
@@ -63,19 +61,13 @@ else:
 """
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
+        self.env["QUORATE_TEST_RUN_TIME"] = "1s"  # for a campaign's time limit, each run takes one second
 
     def scenario(self, text, members="[n1, n2, n3]", name="s"):
-        pathlib.Path(f"{name}.yaml").write_text(f"version: 1\nscenario: {name}\nmembers: {members}\n{text}\n")
-        return f"{name}.yaml"
-
-    def quorate(self, *words, code=0):
-        # For a campaign's time limit, each run takes one second.
-        done = subprocess.run([QUORATE, *words], text=True, capture_output=True, env={**os.environ, "QUORATE_TEST_RUN_TIME": "1s"})
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+        return self.write_scenario(f"members: {members}\n{text}", name=name, version=1)
 
 
 class Tables(Case):
@@ -149,7 +141,7 @@ class Tables(Case):
 
     def test_the_summary_says_how_many_cases_have_run(self):
         words = "campaign", self.table(), "--jobs=1", "--time=2s"
-        self.assertEqual(self.quorate(*words, "--json")["tables"], [{"name": "table", "cases": 3, "ran": 2, "not_reached": 0}])
+        self.assertEqual(self.json(*words)["tables"], [{"name": "table", "cases": 3, "ran": 2, "not_reached": 0}])
         said = self.quorate(*words)
         self.assertRegex(said, r"test matrices: cases that have run\n +2 of +3  table\n")
         self.assertIn("no seed of every scenario", said)
@@ -212,7 +204,7 @@ class Relay(Case):
                            ("{ctl: user add root:pw}, {ctl: user grant-role root root}, {ctl: auth enable}", "no write"),
                            ("{after: 6s}, " + fourth, "more than one voter")):
             file = self.scenario(f"timeline: [{steps}, {{after: 1s, relay: n3}}]")
-            self.assertIn(why, self.quorate("run", file, "--json", code=UNDECIDED)["reason"])
+            self.assertIn(why, self.json("run", file, code=UNDECIDED)["reason"])
 
     def test_its_restarts_do_not_hide_a_member_that_refuses_its_clients(self):
         deaf = '{crash: n2}, {start: {member: n2, flags: {listen-client-urls: "http://10.0.0.2:1234"}}}'
@@ -255,7 +247,7 @@ until: 12s
         return self.scenario(self.PAUSE + "reaches:" + "".join(f"\n  - {item}" for item in items))
 
     def reach(self, case, *items, options=()):
-        return self.quorate("run", self.file(*items), f"--case={case}", "--json", *options)["reach"]
+        return self.json("run", self.file(*items), f"--case={case}", *options)["reach"]
 
     def test_an_event_counts_only_in_its_interval(self):
         self.assertEqual(self.reach("long", self.SUCCESSOR), "reached")
@@ -279,8 +271,8 @@ until: 12s
         self.assertIn("reads the log of etcd or a store", self.quorate("run", waits, code=INVALID))
 
     def test_a_miss_is_shown_and_changes_nothing_else(self):
-        plain = self.quorate("run", self.scenario(self.PAUSE), "--case=short", "--json")
-        missed = self.quorate("run", self.file(self.SUCCESSOR), "--case=short", "--json")
+        plain = self.json("run", self.scenario(self.PAUSE), "--case=short")
+        missed = self.json("run", self.file(self.SUCCESSOR), "--case=short")
         self.assertNotIn("reach", plain)
         for key in "verdict", "trace_hash", "outcome":
             self.assertEqual(missed[key], plain[key])
@@ -291,7 +283,7 @@ until: 12s
         words = "campaign", self.file(self.SUCCESSOR), "--seeds=1..2", "--jobs=1"
         for form in "--brief", "--verbose":
             self.assertIn("1 of 2 scripted cases (50%), in 2 of 4 runs\n  not reached: s.short\n", self.quorate(*words, form))
-        self.assertEqual(self.quorate(*words, "--db=r.db", "--json")["reach"], {
+        self.assertEqual(self.json(*words, "--db=r.db")["reach"], {
             "cases": 2, "cases_reached": 1, "cases_unchecked": 0, "runs": 4, "runs_reached": 2, "not_reached": ["s.short"]})
         with contextlib.closing(sqlite3.connect("r.db")) as db:
             self.assertEqual(db.execute((ROOT / "reports/queries/reached.sql").read_text()).fetchall(), [("built-in", 2, 1, 50, 4, 2)])
@@ -327,12 +319,12 @@ timeline:
 
     def test_forked_cases_of_a_sweep_are_the_same_runs_as_alone(self):
         file = self.scenario(self.SWEEP, 1)
-        done = self.quorate("campaign", file, ETCD, "--seeds=2..2", "--jobs=1", "--db=r.db", "--json")
+        done = self.json("campaign", file, ETCD, "--seeds=2..2", "--jobs=1", "--db=r.db")
         self.assertEqual((done["runs"], done["planned"], done["forked"], len(done["scenarios"])), (4, 4, 4, 4))
         with contextlib.closing(sqlite3.connect("r.db")) as results:
             stored = "\n".join(results.iterdump())
         for case in "crash-2", "power-off-2":
-            self.assertIn(self.quorate("run", file, ETCD, "--seed=2", f"--case={case}", "--json")["trace_hash"], stored)
+            self.assertIn(self.json("run", file, ETCD, "--seed=2", f"--case={case}")["trace_hash"], stored)
 
     def test_a_comparison_has_no_cases_beyond_the_last_point(self):
         said = self.quorate("compare", self.scenario(self.SWEEP, 1), ETCD, "--seeds=2..2", "--jobs=1")
@@ -341,7 +333,7 @@ timeline:
 
     def test_a_sweep_is_not_counted_before_its_first_case_is_due(self):
         files = self.scenario(self.SWEEP, 1), self.scenario("timeline: [{ctl: put a 1}]", 1, "other")
-        done = self.quorate("campaign", *files, ETCD, "--time=1s", "--jobs=1", "--json")
+        done = self.json("campaign", *files, ETCD, "--time=1s", "--jobs=1")
         self.assertEqual((done["runs"], done["sweeps"]), (1, []))
 
     def test_the_sweep_of_a_compaction_interrupts_it(self):
@@ -359,9 +351,9 @@ timeline:
         self.assertRegex(said, r"Error: sync\s")
 
     def test_a_second_snapshot_arrives_while_the_first_is_installed(self):
-        done = self.quorate("campaign", "etcd-second-snapshot-panics", ETCD, "--seeds=1..1", "--jobs=1", "--known=etcd-bugs", "--json")
+        done = self.json("campaign", "etcd-second-snapshot-panics", ETCD, "--seeds=1..1", "--jobs=1", "--known=etcd-bugs")
         self.assertEqual([failure["bug"]["name"] for failure in done["failures"]], ["second-snapshot-panics"])
-        self.assertEqual(self.quorate("run", "raft-sweep-receiver", "--case=resend-1", "--json", ETCD)["reach"], "reached")
+        self.assertEqual(self.json("run", "raft-sweep-receiver", "--case=resend-1", ETCD)["reach"], "reached")
 
     def test_a_step_with_a_time_limit_gives_up_without_a_failure(self):
         steps = "timeline: [{crash: {member: n1, op: mkdir%s}, for: 10ms, as: fault}, {after: fault.end, ctl: put a 1, expect: ok}]"
@@ -405,7 +397,7 @@ timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s},
         self.assertIn('"transfre"', self.quorate(*words, "--overlap=transfre: n2", code=INVALID))
         for step in "at: 350ms, transfer: n2", "after: 100ms, transfer: n2", "crash: {member: n2, op: write}":
             self.assertIn("while the call is paused", self.quorate(*words, f"--overlap={step}", code=INVALID))
-        self.assertEqual(self.quorate(*words, "--overlap=ctl: put b 1, via: n2", "--relay", "--json")["runs"], 2)
+        self.assertEqual(self.json(*words, "--overlap=ctl: put b 1, via: n2", "--relay")["runs"], 2)
         said = self.quorate("run", "sweep.yaml", "--case=2", "--verbose", ETCD)
         self.assertRegex(said, r"(?s)a thread is paused before sync.*put b 1.*the thread continues.*get relay-")
 
@@ -484,14 +476,14 @@ timeline:
   - {{at: 10ms, ctl: put a 012}}
   - {{at: 0s, pause: {{member: n1, op: any, file: {file}, nth: "${{point}}", within: 1s}}, for: 1ms, as: held}}
 reaches: [{{at: held}}]""", 1)
-            return self.quorate("campaign", "s.yaml", STORE, "--seeds=1..1", "--jobs=1", *options)
+            return "campaign", "s.yaml", STORE, "--seeds=1..1", "--jobs=1", *options
         pathlib.Path("other").write_text(DRIVER.replace('for character in request["value"]', 'for character in [request["value"]]'))
         os.chmod("other", 0o755)  # the baseline has fewer points, and gets the same cases
-        done = campaign("4..9", "data/", "--json", "--baseline=sim:store=./other")
+        done = self.json(*campaign("4..9", "data/", "--baseline=sim:store=./other"))
         self.assertEqual(done["sweeps"], [{"name": "s", "points": 5, "listed": 9}])  # create, three writes, and rename
         self.assertEqual((done["runs"], done["reach"]["cases_reached"]), (2, 2))
-        self.assertIn("may have more than its 2 points", campaign("2..2", "data/"))
-        self.assertRegex(campaign("1..2", "absent"), r"0 of 2 scripted cases[^$]*never reached its failpoint")
+        self.assertIn("may have more than its 2 points", self.quorate(*campaign("2..2", "data/")))
+        self.assertRegex(self.quorate(*campaign("1..2", "absent")), r"0 of 2 scripted cases[^$]*never reached its failpoint")
 
 
 if __name__ == "__main__":

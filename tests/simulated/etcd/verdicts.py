@@ -1,15 +1,15 @@
 """No failure hides another, and a known bug explains only its own failures: verdicts.py QUORATE [TEST]."""
 import json
-import os
 import pathlib
 import random
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-BUGS = pathlib.Path(__file__).resolve().parents[3] / "scenarios/etcd"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, BaseCase
+
+BUGS = ROOT / "scenarios/etcd"
 ETCD = "--on=sim:etcd"
 
 
@@ -26,24 +26,17 @@ def bugs(run):
     return {failure.get("bug", {}).get("name") for failure in failures(run)}
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        os.chdir(directory.name)
-
+class Case(BaseCase):
     def scenario(self, head, *steps):
-        timeline = "timeline:\n" + "".join(f"  - {{{step}}}\n" for step in steps) if steps else ""
-        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\n{head}\n{timeline}")
-        return "s.yaml"
+        return self.write_scenario(head, *steps, version=1)
 
     def run_json(self, *words):
-        done = subprocess.run([QUORATE, "run", "--json", *words], capture_output=True, text=True)
+        done = self.attempt("run", "--json", *words)
         self.assertNotEqual(done.returncode, 2, done.stderr)
         return json.loads(done.stdout)
 
     def campaign_exit(self, *words):
-        return subprocess.run([QUORATE, "campaign", "--seeds=1..1", "--jobs=1", *words], capture_output=True).returncode
+        return self.attempt("campaign", "--seeds=1..1", "--jobs=1", *words).returncode
 
 
 class Independence(Case):

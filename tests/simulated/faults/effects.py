@@ -9,13 +9,12 @@ import itertools
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, BaseCase
+
 OBSERVER = pathlib.Path(sys.argv.pop(1)).resolve()
 ADDRESSES = {**{f"n{i}": f"10.0.0.{i}" for i in range(1, 7)}, "c.1": "10.254.255.1", "c.2": "10.254.255.2"}
 Line = collections.namedtuple("Line", "time machine subject result")
@@ -26,20 +25,17 @@ def outline(head, steps, until):
         f"  - {{{step}}}\n" for step in steps)
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
+        super().setUp()
         shutil.copy(OBSERVER, self.dir / "observer")
         shutil.copy(QUORATE.with_name("quoratectl"), self.dir)
 
     def lines(self, scenario, *options):
         """Runs the scenario, and returns what the observers have printed."""
-        (self.dir / "t.yaml").write_text(scenario)
-        done = subprocess.run([QUORATE, "run", "t.yaml", "--trace", *options], cwd=self.dir, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
-        trace, _, self.report = done.stdout.partition("\n    time  who")
-        self.assertIn("\nverdict: ", self.report, done.stdout[-2000:])
+        said = self.quorate("run", self.write("t.yaml", scenario), "--trace", *options, code=None)
+        trace, _, self.report = said.partition("\n    time  who")
+        self.assertIn("\nverdict: ", self.report, said[-2000:])
         return [Line(float(time), *rest) for time, *rest in
                 re.findall(r"^ *(-?[\d.]+) +#\d+ +(\S+) +log +@ (\S+) (.*?)(?:  < .*)?$", trace, re.M)]
 

@@ -4,13 +4,13 @@ import pathlib
 import re
 import shlex
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-SCENARIOS = pathlib.Path(__file__).resolve().parents[3] / "scenarios"
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, BaseCase
+
+SCENARIOS = ROOT / "scenarios"
 OTHER = os.path.abspath(sys.argv.pop(1))
 ON = "--on", "sim:etcd"
 THREE = "[n1, n2, n3]"
@@ -53,21 +53,9 @@ def trace_hash(said):
     return re.search(r"^trace-hash: (\w+)", said, re.M)[1]
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
-
+class Case(BaseCase):
     def scenario(self, *steps, members="[n1]", head="", name="own"):
-        lines = "".join(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps)
-        (self.dir / f"{name}.yaml").write_text(f"version: 1\nscenario: {name}\nmembers: {members}\n{head}\ntimeline:\n{lines}")
-        return f"{name}.yaml"
-
-    def quorate(self, *words, code=0, **env):
-        done = subprocess.run([QUORATE, *map(str, words)], cwd=self.dir, text=True, env=dict(os.environ, **env),
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout
+        return self.write_scenario(f"members: {members}\n{head}", "at: 0s", *steps, name=name, version=1)
 
     def script(self, path, text):
         path.parent.mkdir(exist_ok=True)
@@ -155,7 +143,7 @@ class Programs(Case):
 
     def test_two_releases_of_quorated_form_one_cluster(self):
         """QUORATE_RELEASE names the quorated of an earlier release; without it both are this build."""
-        old = os.environ.get("QUORATE_RELEASE", QUORATE + "d")
+        old = os.environ.get("QUORATE_RELEASE", f"{QUORATE}d")
         self.quorate("run", SCENARIOS / "questions/mixed-releases.yaml", "--on", f"sim:quorated={old}",
                      "--program", f"new={QUORATE}d")
 

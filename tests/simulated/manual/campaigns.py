@@ -1,35 +1,23 @@
 #!/usr/bin/env python3
 """Checks `scenario list`, and what `explain` says about campaigns and verdicts: campaigns.py QUORATE"""
 
-import json
 import pathlib
 import re
 import shlex
 import subprocess
 import sys
-import tempfile
 import unittest
 
 from manual import DOCS
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        temporary = tempfile.TemporaryDirectory()
-        self.addCleanup(temporary.cleanup)
-        self.dir = pathlib.Path(temporary.name)
-
-    def quorate(self, *words):
-        return subprocess.run([QUORATE, *words], cwd=self.dir, check=True, text=True, stdout=subprocess.PIPE).stdout
-
+class Case(BaseCase):
     def on_terminal(self, *words):
         command = ["script", "-qec", shlex.join([str(QUORATE), *words]), "/dev/null"]
         return subprocess.check_output(command, cwd=self.dir, text=True, stdin=subprocess.DEVNULL)
-
-    def json(self, *words):
-        return json.loads(self.quorate(*words, "--json"))
 
     def table(self):
         head = self.on_terminal("scenario", "list").partition("\n\n")[0]
@@ -48,7 +36,7 @@ class Listing(Case):
         self.quorate("scenario", "export", "all")
         files = [path.relative_to(self.dir / "all").with_suffix("") for path in self.dir.rglob("*.yaml")]
         self.assertCountEqual([row["name"] for row in self.json("scenario", "list")], map(str, files))
-        piped = [line.split()[0] for line in self.quorate("scenario", "list").splitlines() if line[:1].strip()]
+        piped = [line.split()[0] for line in self.stdout("scenario", "list").splitlines() if line[:1].strip()]
         self.assertCountEqual(piped, [*map(str, files), "Run"])
         overview = self.on_terminal("scenario", "list")
         self.assertLess(len(overview.splitlines()), 50)
@@ -64,9 +52,9 @@ class Explain(Case):
             name = run.split()[-1]
             campaign = self.json("explain", name)["campaign"]
             self.assertEqual(campaign["purpose"], purpose)
-            self.assertIn(campaign["command"], self.quorate("explain", name))
+            self.assertIn(campaign["command"], self.stdout("explain", name))
             _, command, *words = shlex.split(campaign["command"])
-            usage = self.quorate(command, "--help")
+            usage = self.stdout(command, "--help")
             for option in (word for word in words if re.match(r"--\w", word)):
                 self.assertIn(f"\n  {option} ", usage)
             if command != "runbook":
@@ -74,25 +62,25 @@ class Explain(Case):
                 self.quorate("scenario", "list" if (DOCS.parent / "scenarios" / name).is_dir() else "check", name)
 
     def test_each_verdict_has_the_exit_code_and_meaning_of_the_help(self):
-        exits = self.quorate("run", "--help").partition("exit codes:\n")[2].partition("\n\n")[0]
+        exits = self.stdout("run", "--help").partition("exit codes:\n")[2].partition("\n\n")[0]
         rows = re.findall(r"^  (\d)  (.*?): (.*)", re.sub(r"\n   +", " ", exits), re.M)
         self.assertEqual(len(rows), 9)
         for code, names, meaning in rows:
             for name in names.split(" or "):
                 verdict = self.json("explain", name)["verdict"]
                 self.assertEqual((verdict["exit"], verdict["meaning"]), (int(code), meaning))
-                self.assertIn(f"exit code {code}\n", self.quorate("explain", name))
+                self.assertIn(f"exit code {code}\n", self.stdout("explain", name))
 
     def test_each_finding_of_the_checkup_has_a_meaning(self):
         header = (DOCS.parent / "sim/tools/checkup/include/checkup/state.h").read_text()
         for name in re.findall(r'X\(\w+, "(.*?)"', header):
             self.assertTrue(self.json("explain", name)["finding"]["meaning"], name)
-        self.assertIn("lost-data: a finding of the checkup\n", self.quorate("explain", "lost-data"))
+        self.assertIn("lost-data: a finding of the checkup\n", self.stdout("explain", "lost-data"))
         self.assertIn("no bug of etcd", self.json("explain", "unsafe-no-fsync")["finding"]["meaning"])
 
     def test_a_campaign_or_verdict_hides_no_rule_or_question(self):
         self.assertIn("runbook/quorum", [rule["id"] for rule in self.json("explain", "runbook")["rules"]])
-        self.assertIn("runbook/quorum", self.quorate("explain", "runbook"))
+        self.assertIn("runbook/quorum", self.stdout("explain", "runbook"))
         self.assertEqual(self.json("explain", "stopped").keys(), {"verdict", "questions"})
 
 

@@ -1,14 +1,11 @@
 """Builds small manifests, and runs a scenario on them. The first argument of the test is the path of quorate."""
 import json
-import os
 import pathlib
-import subprocess
 import sys
-import tempfile
-import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-UNSAFE, STALLED, UNDECIDED = 1, 3, 6
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
+
 HEAD = "version: 2\nscenario: s\nboot: quick\nprobe: {put: 500ms}\npods: {}\n"
 IDLE = "until: 1s"
 KNOWN_PROMOTION = "--known=member-change-not-stored"  # a bug of etcd 3.5 before 3.5.20
@@ -52,17 +49,12 @@ def manifest(main, files=None, mode=0o644, volumes=(), replicas=1, stateful_set=
     return "\n---\n".join(json.dumps({"apiVersion": "v1", "metadata": {"name": "etcd"}, **one}) for one in objects)
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Case(BaseCase):
     def check(self, scenario, text, *lines, code=0, replicas=1, options=("--manifest", "m.yaml")):
         members = ", ".join(f"etcd-{i}" for i in range(replicas))
         (self.dir / "s.yaml").write_text(f"{HEAD}members: [{members}]\n{scenario}")
         (self.dir / "m.yaml").write_text(text)
-        done = subprocess.run([QUORATE, "run", "s.yaml", "--on", "sim:etcd", "--story", *options], cwd=self.dir,
-                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, code, done.stdout)
+        said = self.quorate("run", "s.yaml", "--on", "sim:etcd", "--story", *options, code=code)
         for line in lines:
-            self.assertTrue(line in " ".join(done.stdout.split()), f"{line!r} is not in:\n{done.stdout}")
-        return done.stdout
+            self.assertTrue(line in " ".join(said.split()), f"{line!r} is not in:\n{said}")
+        return said

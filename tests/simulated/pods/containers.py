@@ -2,16 +2,18 @@
 """The files, users and processes of a chart's containers: containers.py QUORATE [TEST]."""
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import unittest
 import unittest.mock
 
-from chart_case import (DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, STALLED, UNDECIDED, UNSAFE, Case, container, hook,
-                        manifest, mount)
+from chart_case import DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, Case, container, hook, manifest, mount
 
-ABORTED = 5
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ABORTED, STALLED, UNDECIDED, UNSAFE
 
 
 class Mounts(Case):

@@ -3,13 +3,15 @@
 import pathlib
 import re
 import subprocess
+import sys
 import unittest
 
-from chart_case import (DELETION, ETCD, IDLE, KNOWN_PROMOTION, QUORATE, STALLED, UNDECIDED, UNSAFE, Case, container, hook,
-                        manifest)
+from chart_case import DELETION, ETCD, IDLE, KNOWN_PROMOTION, Case, container, hook, manifest
 
-RENDER = pathlib.Path(__file__).resolve().parents[3] / "examples/charts/render"
-UNMET = 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, ROOT, STALLED, UNDECIDED, UNMET, UNSAFE
+
+RENDER = ROOT / "examples/charts/render"
 ROLLING = "timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s}}]"
 HEALTH = {"httpGet": {"path": "/health", "port": 2379}, "periodSeconds": 1}
 PEERS = ",".join(f"etcd-{i}=http://etcd-{i}.etcd.default.svc.cluster.local:2380" for i in range(3))

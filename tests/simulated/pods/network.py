@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """The addresses, names, Services and network probes of pods: network.py QUORATE [TEST]."""
 import json
+import pathlib
+import sys
 import unittest
 
 import chart_case
-from chart_case import STALLED, UNDECIDED, container, manifest, mount
+from chart_case import container, manifest, mount
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import STALLED, UNDECIDED
 
 DOMAIN = "default.svc.cluster.local"
 ETCD = """exec etcd --logger zap --name $HOSTNAME --data-dir /data/etcd --heartbeat-interval 50 --election-timeout 250 \\

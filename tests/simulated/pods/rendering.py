@@ -3,15 +3,18 @@
 import base64
 import json
 import os
+import pathlib
 import re
 import shutil
-import subprocess
+import sys
 import unittest
 
 import chart_case
-from chart_case import ETCD, HEAD, IDLE, QUORATE, UNDECIDED, container, manifest
+from chart_case import ETCD, HEAD, IDLE, container, manifest
 
-INVALID, UNMET = 2, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNDECIDED, UNMET
+
 GROWTH = "spares: [etcd-1]\ntimeline: [{at: 200ms, start: etcd-1}]\nuntil: 2s"
 SED = """sed "s/\\"SIZE\\"/$QUORATE_REPLICAS/; s/SIZE/$QUORATE_REPLICAS/; s/TOKEN/t$$/" m.yaml"""
 RENDER = "--render", f"echo $QUORATE_REPLICAS$QUORATE_UPGRADE >>../calls; {SED}"
@@ -31,11 +34,8 @@ class Case(chart_case.Case):
         self.dir /= "project"
         self.dir.mkdir()
 
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return " ".join(done.stdout.split())
+    def said(self, *words, code=0):
+        return " ".join(self.quorate(*words, code=code).split())
 
 
 class Options(Case):
@@ -47,8 +47,8 @@ class Options(Case):
         (self.dir / "quorate.yaml").write_text(
             "tests:\n  chart: {scenarios: [s.yaml], on: 'sim:etcd', seeds: 1..1, manifest: [m.yaml], leave-out: [Image/etcd]}\n")
         for words in ("run", *options, "--brief"), ("campaign", *options, "--seeds", "1..1"), ("test",):
-            self.assertIn("the verdict does not cover Image/etcd", self.quorate(*words))
-        self.assertIn('"left_out":["Image/etcd"]', self.quorate("run", *options, "--json"))
+            self.assertIn("the verdict does not cover Image/etcd", self.said(*words))
+        self.assertIn('"left_out":["Image/etcd"]', self.said("run", *options, "--json"))
 
     def test_conflicts_and_failing_commands_are_explained(self):
         for options, words in [
@@ -84,7 +84,7 @@ class Sizes(Case):
     def test_a_hook_is_named_and_only_its_cases_are_undecided(self):
         text = manifest(POD) + "\n--- {kind: Job, metadata: {name: j, annotations: {helm.sh/hook: pre-upgrade}}}"
         self.check(IDLE, text, "warning: m.yaml:6:5: the pre-upgrade hook Job j")
-        self.assertRegex(self.quorate("run", "s.yaml", "--on", "sim:etcd", "--manifest", "m.yaml", "--json"),
+        self.assertRegex(self.said("run", "s.yaml", "--on", "sim:etcd", "--manifest", "m.yaml", "--json"),
                          r'"chart_warnings":\[[^]]*hook Job j')
         self.check(GROWTH, text, code=UNDECIDED, options=("--manifest", "m.yaml", "--until", "1s"))
 
@@ -103,7 +103,7 @@ class Sizes(Case):
         (self.dir / "s.yaml").write_text(f"{HEAD}members: [etcd-0]\n{chart_case.DELETION}")
         (self.dir / "quorate.yaml").write_text(
             f"tests:\n  chart: {{scenarios: [s.yaml], on: 'sim:etcd', seeds: 1..3, render: '{RENDER[1]}'}}\n")
-        self.quorate("test", "--jobs", "1")
+        self.said("test", "--jobs", "1")
         self.assertEqual(self.calls.read_text().split(), ["3", "3--is-upgrade", "3--is-upgrade", "3", "1", "1"])
 
 
@@ -131,29 +131,29 @@ class Generated(Case):
 
     def test_a_merge_without_a_chart_keeps_the_mode_of_its_output(self):
         (self.dir / "plain.yaml").write_text("version: 2\nscenario: s\nmembers: 1\nprobe: {put: 200ms}\nuntil: 1s")
-        self.quorate("run", "plain.yaml", "--db", "a.db")
-        self.quorate("merge", "-o", "all.db", "a.db")
+        self.said("run", "plain.yaml", "--db", "a.db")
+        self.said("merge", "-o", "all.db", "a.db")
         (self.dir / "a.db").chmod(0o600)
         (self.dir / "all.db").chmod(0o664)
-        self.quorate("merge", "-o", "all.db", "a.db")
+        self.said("merge", "-o", "all.db", "a.db")
         self.assertEqual((self.dir / "all.db").stat().st_mode & 0o777, 0o664)
 
     def test_another_machine_replays_a_failure(self):
         self.check(IDLE + "\nexpect: [{at: end, keys: {a: b}}]", GENERATING, "--generated", code=UNMET,
                    options=(*RENDER, "--db", "../r.db"))
-        self.quorate("merge", "-o", "../all.db", "../r.db")
+        self.said("merge", "-o", "../all.db", "../r.db")
         for name in "r.db", "all.db":
             self.assertEqual((self.dir.parent / name).stat().st_mode & 0o077, 0)
         shutil.rmtree(self.cache)
         self.calls.unlink()
         replay = "replay", "--db", "../r.db"
-        self.assertIn("not run automatically", self.quorate(*replay, code=INVALID))
+        self.assertIn("not run automatically", self.said(*replay, code=INVALID))
         self.assertFalse(self.calls.exists())
-        self.assertIn("the same run as recorded", self.quorate(*replay, *RENDER, code=UNMET))
+        self.assertIn("the same run as recorded", self.said(*replay, *RENDER, code=UNMET))
         (self.dir / "m.yaml").write_text(GENERATING.replace("given", "other"))
-        self.assertIn("the manifest: its content has changed", self.quorate(*replay, *RENDER, code=UNMET))
+        self.assertIn("the manifest: its content has changed", self.said(*replay, *RENDER, code=UNMET))
         (self.dir / "fixed.yaml").write_text(manifest(POD))
-        self.assertNotIn("--generated", self.quorate(*replay, "--manifest", "fixed.yaml", code=UNMET))
+        self.assertNotIn("--generated", self.said(*replay, "--manifest", "fixed.yaml", code=UNMET))
 
 
 class Templates(Case):

@@ -1,16 +1,13 @@
 #!/usr/bin/env python3
 """Members that the user's command starts: start_scripts.py QUORATE [TEST]."""
-import os
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-UNSAFE, INVALID, STALLED, UNMET = 1, 2, 3, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, ROOT, STALLED, UNMET, UNSAFE, BaseCase
+
 HEAD = "version: 2\nscenario: s\nboot: quick\nprobe: {put: 500ms}\n"
 RESTART = "members: [n1]\ntimeline: [{at: 500ms, restart: {member: n1, by: stop, down: 100ms}}]"
 ETCD = """etcd --logger zap --name $QUORATE_NAME --data-dir etcd --heartbeat-interval 30 --election-timeout 150 \\
@@ -19,20 +16,14 @@ ETCD = """etcd --logger zap --name $QUORATE_NAME --data-dir etcd --heartbeat-int
     --initial-cluster $QUORATE_PEERS"""
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return " ".join((done.stdout + done.stderr).split())
+class Case(BaseCase):
+    def said(self, *words, code=0):
+        return " ".join(self.quorate(*words, code=code).split())
 
     def run_pods(self, scenario, script, *more, code=0, platform="sim:etcd"):
         (self.dir / "s.yaml").write_text(HEAD + scenario)
-        (self.dir / "start").write_text(f"#!/bin/sh\ncd /data\n{script}\n")
-        (self.dir / "start").chmod(0o755)
-        return self.quorate("run", "s.yaml", "--on", platform, "--start-command", "./start", "--story", *more, code=code)
+        self.write("start", f"#!/bin/sh\ncd /data\n{script}\n")
+        return self.said("run", "s.yaml", "--on", platform, "--start-command", "./start", "--story", *more, code=code)
 
 
 class PeerTls(Case):
@@ -110,7 +101,7 @@ class Restarts(Case):
 
     def run_cold(self, script, *more):
         (self.dir / "s.yaml").write_text("version: 2\nscenario: s\nboot: cold\n" + self.COLD)
-        return self.quorate("run", "s.yaml", "--on", "sim:etcd", "--start-command", script, *more, code=STALLED)
+        return self.said("run", "s.yaml", "--on", "sim:etcd", "--start-command", script, *more, code=STALLED)
 
     def test_the_back_off_doubles(self):
         said = self.run_cold("echo no luck; exit 3")
@@ -161,14 +152,14 @@ class Refusals(Case):
             self.assertIn("by its full path", self.run_pods(one, "", "--volume", path, code=INVALID))
         self.assertIn("`domain` is a name", self.run_pods(one + "pods: {domain: a..b}", "", code=INVALID))
         self.assertIn("--start-command COMMAND",
-                      self.quorate("run", "pods-random", "--on", "sim:etcd", code=INVALID))
+                      self.said("run", "pods-random", "--on", "sim:etcd", code=INVALID))
 
 
 class Examples(Case):
     def run_example(self, script, scenario, case, code):
         path = ROOT / "examples/start-script" / script
         more = ["--pre-stop", f"{path} leave"] if script == "careful.sh" else []
-        return self.quorate("run", scenario, "--case", case, "--on", "sim:etcd", "--known=member-change-not-stored",
+        return self.said("run", scenario, "--case", case, "--on", "sim:etcd", "--known=member-change-not-stored",
                             "--volume", "/var/lib/etcd", "--start-command", path, *more, code=code)
 
     def test_the_careless_script_does_not_survive_a_lost_volume(self):

@@ -26,10 +26,9 @@ class Case(chart_case.Case):
         members = ", ".join(f"etcd-{i}" for i in range(count))
         (self.dir / "s.yaml").write_text(
             f"version: 2\nscenario: s\npods: {{}}\nprobe: {{put: 1s}}\nmembers: [{members}]\n{scenario}\n")
-        done = subprocess.run([chart_case.QUORATE, "run", "s.yaml", "--on", "sim:etcd", "--seed", "1", *options],
-                              cwd=self.dir, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertIn(f"fingerprint: pod/{fails}" if fails else "verdict: pass", done.stdout, done.stdout)
-        return " ".join(done.stdout.split())
+        said = self.quorate("run", "s.yaml", "--on", "sim:etcd", "--seed", "1", *options, code=None)
+        self.assertIn(f"fingerprint: pod/{fails}" if fails else "verdict: pass", said, said)
+        return " ".join(said.split())
 
     def run_chart(self, scenario, probes, fails=None, delay=0):
         item = "\n            - "

@@ -1,5 +1,5 @@
 """Runs that all end before their timeline are no evidence: failed_warm_ups.py QUORATE [TEST]."""
-import json
+import pathlib
 import shutil
 import sys
 import unittest
@@ -9,7 +9,9 @@ sys.dont_write_bytecode = True
 
 from replay_case import ETCD, Case
 
-UNDECIDED = 6
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNDECIDED
+
 SHORT = "members: 1\nprobe: {put: 100ms}\nuntil: 500ms"
 NO_START = "--flag", "initial-cluster-state=existing"
 KNOWN = "--known", "boot/not-formed"
@@ -24,7 +26,7 @@ class Campaigns(Case):
 
     def test_a_healthy_case_does_not_cover_another(self):
         file = self.scenario(SHORT + '\nvary: {state: [new, existing]}\nflags: {initial-cluster-state: "${state}"}')
-        result = json.loads(self.quorate(*CAMPAIGN, file, *KNOWN, "--json", code=UNDECIDED).splitlines()[0])
+        result = self.json(*CAMPAIGN, file, *KNOWN, code=UNDECIDED)
         self.assertEqual(result["not_tested"], ["own.existing: a timeline that began"])
 
     def test_an_accepted_failure_after_the_warm_up_passes(self):

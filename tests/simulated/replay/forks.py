@@ -1,7 +1,6 @@
 """A fork from a checkpoint never changes a result: forks.py QUORATE SHARER [TEST]."""
 import contextlib
 import ctypes
-import json
 import os
 import pathlib
 import signal
@@ -14,11 +13,13 @@ import unittest
 sys.dont_write_bytecode = True
 
 import replay_case
-from replay_case import ETCD, QUORATE
+from replay_case import ETCD
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, QUORATE, UNMET
 
 SHARER = os.path.abspath(sys.argv.pop(1))
 APP = "--app", f"db={SHARER} | cat"
-INVALID, UNMET = 2, 7
 ENDLESS = 1000000
 PR_SET_CHILD_SUBREAPER = 36
 
@@ -31,15 +32,12 @@ class Case(replay_case.Case):
     def campaign(self, seeds, *words, jobs=1, code=0, **variables):
         """Returns the number of forked runs, and the result of each seed."""
         (self.dir / "runs.db").unlink(missing_ok=True)
-        summary = self.summary("campaign", "own.yaml", "--seeds", seeds, "--jobs", str(jobs), "--db", "runs.db", *words,
-                               code=code, **variables)
+        summary = self.json("campaign", "own.yaml", "--seeds", seeds, "--jobs", str(jobs), "--db", "runs.db", *words,
+                            code=code, env=self.env | variables)
         return summary["forked"], self.results()
 
     def results(self):
         return dict(self.rows("SELECT seed, trace_hash || verdict || events FROM run"))
-
-    def summary(self, *words, **options):
-        return json.JSONDecoder().raw_decode(self.quorate(*words, "--json", **options))[0]
 
     def assert_equal_without_forks(self, count, forked, *words, code=0):
         none, alone = self.campaign(f"1..{count}", *words, code=code, QUORATE_NO_FORK="1")
@@ -80,7 +78,7 @@ class Groups(Case):
     HEAD = "members: 3\nload: {rate: 20/s}\nnemesis: {crash: {mean-every: 1s, for: 300ms}}\nuntil: 4s\n"
 
     def trace_hash(self, seed, *words):
-        return self.summary("run", "own.yaml", "--seed", str(seed), *words)["trace_hash"]
+        return self.json("run", "own.yaml", "--seed", str(seed), *words)["trace_hash"]
 
     def test_a_group_is_one_run_until_the_checkpoint(self):
         self.scenario(self.HEAD)
@@ -154,7 +152,7 @@ class Etcd(Case):
     def test_each_case_of_a_sweep_is_the_run_of_its_file(self):
         """The expectation makes the cases fail, so that they are stored."""
         self.scenario("members: 1\nuntil: 2s", "at: 0s, ctl: put a 1, as: put, expect: ok")
-        summary = self.summary("sweep", "own.yaml", *ETCD, "--member", "n1", "--step", "put", "-o", "sweep.yaml",
+        summary = self.json("sweep", "own.yaml", *ETCD, "--member", "n1", "--step", "put", "-o", "sweep.yaml",
                                "--jobs", "1", code=UNMET)
         stored = sorted((self.dir / "quorate-failures").glob("*.db"))
         self.assertEqual(summary["forked"], summary["runs"])
@@ -171,7 +169,7 @@ class Blame(Case):
         self.campaign("20..300", *app, "--max-failures", "1", code=UNMET)
         [(seed,)] = self.rows("SELECT seed FROM run WHERE verdict = 'unmet'")
         words = "blame", "own.yaml", "--seed", str(seed), "--seeds", "4", "--jobs", "2", *app
-        forked, alone = self.summary(*words), self.summary(*words, QUORATE_NO_FORK="1")
+        forked, alone = self.json(*words), self.json(*words, env=self.env | {"QUORATE_NO_FORK": "1"})
         self.assertGreater(len(forked["moments"]), 2)
         self.assertEqual(forked["moments"], alone["moments"])
 

@@ -1,5 +1,6 @@
 """replay with --exec, --debug and --files: inspection.py QUORATE TICKER_PIE TICKER_FIXED [TEST]."""
 import os
+import pathlib
 import re
 import shlex
 import shutil
@@ -11,9 +12,12 @@ sys.dont_write_bytecode = True
 
 from replay_case import ETCD, Case
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNMET
+
 TICKERS = os.path.abspath(sys.argv.pop(1)), os.path.abspath(sys.argv.pop(1))
 DB = "--db", "run.db"
-INVALID, UNMET, TIMED_OUT = 2, 7, 124
+TIMED_OUT = 124
 SAME = "the same run as recorded"
 TWO_PUTS = "at: 100ms, ctl: put a early", "at: 1s, ctl: put a late"
 ONE = "members: 1\nsettle: none"
@@ -108,7 +112,8 @@ class Debug(Case):
     def test_errors_say_what_to_do(self):
         self.quorate("run", self.scenario(ONE, *TWO_PUTS), "--on", "sim:quorated", *DB)
         self.assertIn("there are n1", self.quorate("replay", *DB, "--debug", "n9", code=INVALID))
-        self.assertIn("install the package gdb", self.quorate("replay", *DB, "--debug", "n1", code=INVALID, PATH=str(self.dir)))
+        said = self.quorate("replay", *DB, "--debug", "n1", code=INVALID, env=self.env | {"PATH": str(self.dir)})
+        self.assertIn("install the package gdb", said)
         self.assertIn("earlier --until", self.quorate("replay", *DB, "--debug", "n1", "--until", "9s", code=INVALID))
 
 

@@ -1,14 +1,19 @@
 """The interval and the culprit of failures, and the calls of applications in a replay: origins.py QUORATE [TEST]."""
 import json
 import os
+import pathlib
 import re
 import sqlite3
+import sys
 import unittest
 
 import replay_case
 from replay_case import ETCD
 
-os.environ["PATH"] = f"{os.path.dirname(replay_case.QUORATE)}:{os.environ['PATH']}"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE
+
+os.environ["PATH"] = f"{QUORATE.parent}:{os.environ['PATH']}"
 
 THREE = "members: [n1, n2, n3]\nleader: n1"
 LEADERS = f"{THREE}\napps: {{w: {{instances: 2, leads: ^leading, yields: ^following}}}}\nuntil: 20s\n" \

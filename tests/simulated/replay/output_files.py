@@ -1,5 +1,6 @@
 """An output replaces only what Quorate wrote, and replaces it wholly: output_files.py QUORATE [TEST]."""
 import os
+import pathlib
 import resource
 import signal
 import subprocess
@@ -9,20 +10,18 @@ import unittest
 sys.dont_write_bytecode = True
 
 import replay_case
-from replay_case import ETCD, QUORATE
+from replay_case import ETCD
 
-INVALID, UNDECIDED, UNMET = 2, 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, QUORATE, UNDECIDED, UNMET
+
 SHORT = "members: 1\nprobe: {put: 100ms}\nuntil: 1s"
 FAILING = SHORT + "\nexpect: [{at: end, voters: 2}]"
 
 
 class Case(replay_case.Case):
-    def write(self, name, text="mine"):
-        (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
-        (self.dir / name).write_text(text)
-
-    def read(self, name):
-        return (self.dir / name).read_text()
+    def write(self, name, content="mine"):
+        return super().write(name, content)
 
     def names(self, directory):
         return {str(path.relative_to(self.dir / directory)) for path in (self.dir / directory).rglob("*")}

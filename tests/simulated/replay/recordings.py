@@ -7,15 +7,14 @@ import json
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
 import yaml
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-UNDECIDED, UNMET, STALLED = 6, 7, 3
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import STALLED, UNDECIDED, UNMET, BaseCase
+
 THREE = "members: [n1, n2, n3]\nleader: n1\nuntil: 3s\n"
 ONE_ETCD = "members: [n1]\nboot: quick\nuntil: 1s\nsettle: none\n"
 ETCD = "--on=sim:etcd", f"--program=new={shutil.which('etcd')}"
@@ -133,24 +132,16 @@ class Schema:
                 yield from self.used_keys(properties[key], value[key])
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def quorate(self, *words, code=0):
-        done = subprocess.run([QUORATE, *words], text=True, capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout
-
-    def write(self, top, steps):
-        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\n{top}timeline: [{steps}]\n")
+class Case(BaseCase):
+    def scenario(self, top, steps):
+        self.write_scenario(f"{top}timeline: [{steps}]", version=1)
 
     def check_kept(self, cases, *options):
         """`record` fails if its file ends in another way than the run."""
         for top, steps in cases:
             with self.subTest(steps):
-                self.write(top, steps)
-                recorded = load(self.quorate("record", "s.yaml", *options))["timeline"]
+                self.scenario(top, steps)
+                recorded = load(self.stdout("record", "s.yaml", *options))["timeline"]
                 self.assertEqual(len(recorded), len(load(f"[{steps}]")))
                 for kept, step in zip(recorded, load(f"[{steps}]")):
                     self.assertTrue(contains(kept, step), f"{step} is recorded as {kept}")
@@ -158,7 +149,7 @@ class Case(unittest.TestCase):
 
 class Steps(Case):
     def test_each_key_of_a_step_has_a_case(self):
-        schema = Schema(self.quorate("scenario", "schema"))
+        schema = Schema(self.stdout("scenario", "schema"))
         step = {"$ref": "#/definitions/step"}
         used = {key for _, steps in BUILT_IN + ON_ETCD + OF_RUNBOOK for one in load(f"[{steps}]") for key in schema.used_keys(step, one)}
         self.assertEqual(schema.all_keys(step, set()) - used, EXPANDED)
@@ -177,7 +168,7 @@ class Verdicts(Case):
     def check_verdict(self, code, *options, shrinks=True):
         """Returns the steps of the last file."""
         def failure(file):
-            said = json.loads(self.quorate("run", file, "--json", *options, code=code))
+            said = self.json("run", file, *options, code=code)
             return said["fingerprint"].partition("/@")[0]
         self.quorate("record", "s.yaml", "-o", "last.yaml", *options)
         self.assertEqual(failure("last.yaml"), failure("s.yaml"))
@@ -187,25 +178,25 @@ class Verdicts(Case):
         return load(pathlib.Path("last.yaml").read_text())["timeline"]
 
     def test_a_condition_that_never_comes_true(self):
-        self.write(THREE, "{ctl: put a 1}, {crash: n3}, {when: running(n3), within: 1s}")
+        self.scenario(THREE, "{ctl: put a 1}, {crash: n3}, {when: running(n3), within: 1s}")
         self.assertEqual([step.get("strict") for step in self.check_verdict(UNMET)], [None, "true"])
 
     def test_a_step_that_cannot_be_done(self):
-        self.write("members: 3\n", "{crash: n3}, {after: 1s, relay: n3}")
+        self.scenario("members: 3\n", "{crash: n3}, {after: 1s, relay: n3}")
         self.check_verdict(UNDECIDED, shrinks=False)
 
     def test_a_kind_of_request_that_is_never_served(self):
         pathlib.Path("driver").write_text(LATE_READS.replace("[ -f loading ]", '[ "${key#load}" != "$key" ]'))
         os.chmod("driver", 0o755)
-        self.write("members: [n1]\nuntil: 1s\nsettle: none\nload: {clients: 1, keys: 1, rate: 40/s, mix: {put: 1, get: 1}}\n", "{at: 0s}")
+        self.scenario("members: [n1]\nuntil: 1s\nsettle: none\nload: {clients: 1, keys: 1, rate: 40/s, mix: {put: 1, get: 1}}\n", "{at: 0s}")
         self.check_verdict(UNDECIDED, "--on=sim:store=./driver", shrinks=False)
 
     def test_an_application_that_exits_before_the_fault(self):
-        self.write("members: [n1]\nuntil: 2s\napps: {brief: {exit: 0}}\n", "{ctl: put a 1}, {at: 1s, pause: n1, for: 10ms}")
+        self.scenario("members: [n1]\nuntil: 2s\napps: {brief: {exit: 0}}\n", "{ctl: put a 1}, {at: 1s, pause: n1, for: 10ms}")
         self.check_verdict(UNDECIDED, "--app=brief=true", shrinks=False)
 
     def test_an_expectation_about_one_round(self):
-        self.write(THREE.replace("3s", "9s") + "probe: {put: 100ms}\nexpect: [{during: cut, longest-write-outage: <= 1500ms}]\n",
+        self.scenario(THREE.replace("3s", "9s") + "probe: {put: 100ms}\nexpect: [{during: cut, longest-write-outage: <= 1500ms}]\n",
                    "{repeat: {times: 2, steps: [{after: 2s, stop: n3}, "
                    "{save-dir: n3, as: old}, {start: {member: n3, dir: old, flags: {snapshot-count: 9}}}, "
                    "{after: 1s, pause: all, for: '${round}s', as: cut}]}}")
@@ -215,13 +206,13 @@ class Verdicts(Case):
                          ["cut .. cut.end", "cut-2 .. cut-2.end"])
 
     def test_the_steps_of_one_case(self):
-        self.write(THREE + "vary: {who: [n2, n3]}\n", "{if: who == n2, crash: n2}, {if: who == n3, stop: '${who}'}")
-        self.assertEqual(load(self.quorate("record", "s.yaml", "--case=n3"))["timeline"], [{"at": "0s", "stop": "n3"}])
+        self.scenario(THREE + "vary: {who: [n2, n3]}\n", "{if: who == n2, crash: n2}, {if: who == n3, stop: '${who}'}")
+        self.assertEqual(load(self.stdout("record", "s.yaml", "--case=n3"))["timeline"], [{"at": "0s", "stop": "n3"}])
 
     def test_a_stall_that_only_the_retries_of_a_relay_show(self):
         pathlib.Path("driver").write_text(LATE_READS)
         os.chmod("driver", 0o755)
-        self.write("members: [n1]\n", "{relay: n1}")
+        self.scenario("members: [n1]\n", "{relay: n1}")
         steps = self.check_verdict(STALLED, "--on=sim:store=./driver")
         self.assertIn("get", [step.get("relay-part") for step in steps])
 

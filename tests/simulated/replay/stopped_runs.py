@@ -1,5 +1,5 @@
 """--until reports what is violated by then, and nothing that can still be met: stopped_runs.py QUORATE [TEST]."""
-import json
+import pathlib
 import sys
 import unittest
 
@@ -7,7 +7,9 @@ sys.dont_write_bytecode = True
 
 import replay_case
 
-UNDECIDED, UNMET = 6, 7
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNDECIDED, UNMET
+
 PROBE = "members: 3\nprobe: {put: 100ms}\nuntil: 20s"
 LOAD = "members: 3\nload: [{clients: 2, rate: 10/s, timeout: 1200ms, mix: {put: 1}}]\nuntil: 20s"
 OUTAGE = "at: 1s, as: down, crash: [n1, n2], for: 4s"
@@ -17,7 +19,7 @@ class Case(replay_case.Case):
     def fails_between(self, file, early, late, *options, code=UNMET):
         """Stopped late, the run has the failure of the whole run."""
         (self.dir / "r.db").unlink(missing_ok=True)
-        whole = json.loads(self.quorate("run", file, "--json", "--db", "r.db", *options, code=code).splitlines()[0])
+        whole = self.json("run", file, "--db", "r.db", *options, code=code)
         for command in ("run", file, "--db", "cut.db"), ("replay", "--db", "r.db"):
             self.assertIn("stopped", self.quorate(*command, "--until", early, *options))
             self.assertIn(whole["fingerprint"], self.quorate(*command, "--until", late, *options, code=code))

@@ -2,17 +2,17 @@
 """A failure is told once, and fits on a terminal's screen: failure_pages.py QUORATE [TEST]"""
 
 import collections
-import contextlib
 import os
 import pathlib
-import pty
 import re
 import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+from support.terminal import in_pipe, on_terminal
+
 ROWS, COLUMNS = 50, 100
 ETCD = "--on", "sim:etcd"
 CALL = re.compile(r"^ +(-?\d+\.\d{3})  (?:call \d+, )?(\S+ to \S+?)(?:, [^:]*)?: (\w+ \S+ \S*)", re.M)
@@ -31,22 +31,6 @@ while IFS='"' read -r _ _ _ op _ _ _ key _ _ _ value _; do
   else echo "\\"$value\\"" >$file; echo '{"result":"ok"}'; fi
 done
 """
-
-
-def on_terminal(*words):
-    reader, writer = pty.openpty()
-    with subprocess.Popen([QUORATE, *words], stdout=writer, stderr=subprocess.DEVNULL):
-        os.close(writer)
-        text = b""
-        with contextlib.suppress(OSError):  # Linux reports the end of a terminal's output as EIO
-            while chunk := os.read(reader, 65536):
-                text += chunk
-    os.close(reader)
-    return text.decode().replace("\r", "")
-
-
-def in_pipe(*words):
-    return subprocess.run([QUORATE, *words], capture_output=True, text=True).stdout
 
 
 def after_timeline(text):
@@ -73,13 +57,9 @@ def repetitions(text):
     return [item for item, count in collections.Counter(found).items() if count > 1]
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Case(BaseCase):
     def scenario(self, text):
-        pathlib.Path("own.yaml").write_text(f"version: 2\nscenario: own\n{text}\n")
-        return "own.yaml"
+        return self.write_scenario(text, name="own")
 
     def assert_short(self, text, *evidence):
         self.assertLessEqual(rows_of(text), ROWS, text)

@@ -3,20 +3,19 @@
 
 import contextlib
 import html
-import json
 import os
 import pathlib
 import re
 import shlex
 import shutil
 import sqlite3
-import subprocess
 import sys
-import tempfile
 import unittest
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
-QUESTIONS = pathlib.Path(__file__).resolve().parents[3] / "scenarios/questions"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ROOT, BaseCase
+
+QUESTIONS = ROOT / "scenarios/questions"
 WRITER = "load: {name: app, mix: {put: 1}, rate: 5/s open, timeout: 1s}\n"
 RESTORE = ("host: vault, ctl: 'snapshot restore b.db --name n1 --data-dir n1.etcd "
            "--initial-advertise-peer-urls ${n1.peer} --initial-cluster n1=${n1.peer}'")
@@ -27,24 +26,12 @@ LOSES_THREE = ("at: 1s, ctl: put kept 1", "ctl: snapshot save b.db, host: vault,
 DEAD = ("at: 1s, crash: [n1, n2]", "start: {member: n1, dir: empty}", "after: 5s")
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        os.chdir(folder.name)
-
-    def quorate(self, *words, code=0, stdin=""):
-        done = subprocess.run([QUORATE, *map(str, words)], capture_output=True, text=True, input=stdin)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout if code != 2 else done.stderr
-
+class Case(BaseCase):
     def scenario(self, *steps, members=3, rest=""):
-        timeline = "".join(f"  - {{{step}}}\n" for step in steps)
-        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\nmembers: {members}\n{rest}\ntimeline:\n{timeline}")
-        return "s.yaml"
+        return self.write_scenario(f"members: {members}\n{rest}", *steps, version=1)
 
     def outcome(self, *words, code=0):
-        return json.loads(self.quorate("run", *words, "--json", code=code))["outcome"]
+        return self.json("run", *words, code=code)["outcome"]
 
     def page(self, *words):
         self.quorate(*words, "-o", "page")
@@ -71,7 +58,7 @@ class BuiltIn(Case):
 
     def test_requests_that_are_invalid_on_purpose_are_no_harm(self):
         file = self.scenario("at: 20s", rest="load: {mix: {random-txn: 3, random-range: 1, random-compact: 1}, rate: 30/s}")
-        run = json.loads(self.quorate("run", file, "--json"))
+        run = self.json("run", file)
         self.assertLess(run["figures"]["groups"]["load-1"]["served_ppm"], 900000)
         self.assertEqual((run["outcome"]["grade"], run["outcome"]["failed_requests"]), ("good", 0))
 
@@ -105,11 +92,11 @@ class BuiltIn(Case):
             file = self.scenario(alarm, "at: 2s, " + write, "at: 3s, ctl: del a", "at: 5s, ctl: alarm disarm", "at: 10s, " + write)
             outcome = self.outcome(file)
             self.assertEqual((outcome["grade"], round(outcome["outage_ns"] / 1e9)), ("degraded", 3), write)
-        self.assertIn("must 70%  cannot 0%  may 0%  no space 30%", self.quorate("run", file, "--db=r.db"))
+        self.assertIn("must 70%  cannot 0%  may 0%  no space 30%", self.stdout("run", file, "--db=r.db"))
         self.assertIn(">no space<", self.page("report", "--db=r.db"))
         file = self.scenario(alarm, "at: 7s, ctl: alarm disarm", "at: 8s", rest=(
             "load: [{name: both, mix: {put: 1, delete: 1}, rate: 20/s}, {name: deletes, mix: {delete: 1}, rate: 20/s}]"))
-        groups = json.loads(self.quorate("run", file, "--json"))["figures"]["groups"]
+        groups = self.json("run", file)["figures"]["groups"]
         self.assertEqual([round(groups[name]["longest_write_outage_ns"] / 1e9) for name in ("both", "deletes")], [6, 0])
 
     def test_a_refused_transaction_shows_a_full_database(self):
@@ -147,18 +134,18 @@ class BuiltIn(Case):
 
     def test_brief_output_has_the_errors_of_commands_and_the_share_of_each_group(self):
         file = self.scenario("at: 1s, ctl: put a 1 --lease=7", rest=WRITER + "probe: {get: 500ms}")
-        self.assertRegex(self.quorate("run", file, "--brief"), r"served +app 100%, probe-get .*\nerror +`put a 1 .*lease not found")
-        self.assertRegex(self.quorate("run", "two-member-stall", "--brief"), r"`put .*exceeded\nerror +`member remove ")
+        self.assertRegex(self.stdout("run", file, "--brief"), r"served +app 100%, probe-get .*\nerror +`put a 1 .*lease not found")
+        self.assertRegex(self.stdout("run", "two-member-stall", "--brief"), r"`put .*exceeded\nerror +`member remove ")
 
     def test_an_outage_that_is_the_timeout_of_one_client_is_explained(self):
         for rate, explained in ("10/s", True), ("10/s open", False):
             file = self.scenario("at: 1s, pause: n1", "at: 9s", rest=f"leader: n1\nload: {{mix: {{put: 1}}, rate: {rate}}}")
-            self.assertEqual("includes a client's timeout" in self.quorate("run", file), explained)
+            self.assertEqual("includes a client's timeout" in self.stdout("run", file), explained)
 
     def test_a_late_second_voter_is_told_as_it_happened(self):
-        said = self.quorate("run", self.scenario(
-            "at: 1s, ctl: 'member add n2 --peer-urls=${n2.peer}', via: leader", "at: 12s, start: n2", "at: 20s, crash: all, for: 1s",
-            "at: 40s", members=1, rest="load: {hold: leadership, ttl: 5s}"))
+        said = self.stdout("run", self.scenario(
+           "at: 1s, ctl: 'member add n2 --peer-urls=${n2.peer}', via: leader", "at: 12s, start: n2", "at: 20s, crash: all, for: 1s",
+           "at: 40s", members=1, rest="load: {hold: leadership, ttl: 5s}"))
         for words in "via n1\n", "without a leader in total", "--learner", "a client lost its leadership":
             self.assertIn(words, said)
         self.assertNotRegex(said, r"\block|data, start n2")
@@ -193,11 +180,11 @@ class BuiltIn(Case):
 
     def test_every_output_says_that_a_cluster_is_dead(self):
         file = self.scenario(*DEAD, "disk: {member: n2, wipe: true}", "after: 1s", rest=WRITER + "budget: none")
-        brief = self.quorate("run", file, "--brief", "--db=r.db")
+        brief = self.stdout("run", file, "--brief", "--db=r.db")
         self.assertRegex(brief, r"(?s)on built-in quorated \d.*\nended +n1 at .*\ncaveats +[1-9].*\noutcome: bad .*\nverdict: pass\n$")
         self.assertLessEqual(brief.count("\n"), 11)
         pages = [self.page("report", "--db=r.db"), self.page("compare", file, "--seeds=1")]
-        texts = [self.quorate(command, file, "--seeds=1", "--db=c.db") for command in ("campaign", "compare")]
+        texts = [self.stdout(command, file, "--seeds=1", "--db=c.db") for command in ("campaign", "compare")]
         with contextlib.closing(sqlite3.connect("c.db")) as db:
             texts += db.execute("SELECT summary FROM outcome WHERE grade = 'bad' AND lost_writes IS NULL").fetchone()
         for text in brief, *pages, *texts, self.page("report", "--campaign", "--db=c.db"):
@@ -205,11 +192,11 @@ class BuiltIn(Case):
             self.assertIn("1 member exited with an error", text)
             self.assertNotIn("badge good", text)
         for command, key in ("campaign", "scenarios"), ("compare", "sides"):
-            sums = json.loads(self.quorate(command, file, "--seeds=2..3", "--json"))[key][0]["outcomes"]
+            sums = self.json(command, file, "--seeds=2..3")[key][0]["outcomes"]
             self.assertEqual(sums["harms"]["down"], {"runs": 2, "worst": 1, "worst_seed": 2})
 
     def test_the_picture_has_holders_and_the_words_of_the_terminal(self):
-        said = self.quorate("run", QUESTIONS / "lease-holder.yaml", "--case=majority-2s", "--db=r.db")
+        said = self.stdout("run", QUESTIONS / "lease-holder.yaml", "--case=majority-2s", "--db=r.db")
         self.assertIn("outcome: degraded (1 lock lost; an outage of ", said)
         picture = re.search(r"(?s)<svg.*?</svg>", self.page("report", "--db=r.db"))[0]
         self.assertIn(re.search(r"step +(disk of majority.*?\))", said)[1], picture)
@@ -226,24 +213,24 @@ class BuiltIn(Case):
     def test_an_answer_is_printed_once_and_doubted_after_a_failure(self):
         rest = "about: Why?\nanswer: Because.\nvary: {n: [3, 2]}\nexpect: [{at: end, voters: '${n}'}]"
         file = self.scenario("at: 1s, ctl: put a 1", rest=rest)
-        self.assertIn("\nanswer     Because.\n", self.quorate("run", file, "--brief", "--case=3"))
-        answers = re.findall(r"answer .*", self.quorate("run", file, "--brief", code=7))
+        self.assertIn("\nanswer     Because.\n", self.stdout("run", file, "--brief", "--case=3"))
+        answers = re.findall(r"answer .*", self.stdout("run", file, "--brief", code=7))
         self.assertEqual(answers, ["answer     NOT CONFIRMED here, because a run has failed. Because."])
 
     def test_calls_that_took_effect_are_not_called_refused(self):
         file = self.scenario("at: 1s, calls: [{Put: {key: a}, times: 2}, {Put: {key: a, lease: 7}}], expect: {outcome: refused}",
                              "calls: [{Range: {key: a}}, {Put: {key: a, lease: 7}}]")
-        self.assertRegex(self.quorate("run", file), r"(?s) partly .*2 of 3 calls succeeded.* refused .*1 of 2 calls")
-        commands = json.loads(self.quorate("run", file, "--json"))["commands"]
+        self.assertRegex(self.stdout("run", file), r"(?s) partly .*2 of 3 calls succeeded.* refused .*1 of 2 calls")
+        commands = self.json("run", file)["commands"]
         self.assertEqual([command["outcome"] for command in commands], ["unknown", "refused"])
 
     def test_a_flag_of_a_newer_etcdctl_is_refused_with_its_version(self):
         for line, version in ("get a --count-only", "3.5"), ("member list --consistency=s", "3.6"):
-            self.assertIn(f"needs etcd {version} or later", self.quorate("run", self.scenario("at: 1s, ctl: " + line), code=2))
+            self.assertIn(f"needs etcd {version} or later", self.refusal("run", self.scenario("at: 1s, ctl: " + line)))
             self.quorate("run", self.scenario(f"at: 1s, ctl: {line}, expect: {{error: unknown flag}}", "ctl: put a 1"))
 
     def test_a_failed_command_shows_its_reasons(self):
-        said = " ".join(self.quorate("run", QUESTIONS / "learner.yaml").split())
+        said = " ".join(self.stdout("run", QUESTIONS / "learner.yaml").split())
         self.assertIn("is unhealthy: failed to commit proposal: etcdserver: rpc not supported for learner", said)
 
     def test_messages_lead_to_questions(self):
@@ -252,28 +239,28 @@ class BuiltIn(Case):
                               ("etcdserver: request timed out, possibly due to previous leader failure", "leader-dies")):
             for words, stdin in ([message], ""), (["-"], f"starting\n{message}\n"):
                 if message != "space exceeded" or not stdin:
-                    found = json.loads(self.quorate("explain", *words, "--json", stdin=stdin))["questions"]
+                    found = self.json("explain", *words, input=stdin)["questions"]
                     self.assertEqual(found[0]["name"], name)
-        self.assertIn("No shipped question has it", self.quorate("explain", "piano leadership", code=2))
-        self.assertRegex(self.quorate("scenario", "list", "questions"), r"(?m)^database-full ")
+        self.assertIn("No shipped question has it", self.refusal("explain", "piano leadership"))
+        self.assertRegex(self.stdout("scenario", "list", "questions"), r"(?m)^database-full ")
 
     def test_plan_advises_by_version(self):
         stalled = "plan", "--members=n1,n2,n3", "--down=n1,n2", "--seeds=1"
         for version, served, risk, tool in ("3.4.23", True, True, "etcdctl"), ("3.5.30", False, False, "etcdutl"):
-            plan = json.loads(self.quorate(*stalled, "--etcd-version", version, "--json", code=1))
+            plan = self.json(*stalled, "--etcd-version", version, code=1)
             self.assertEqual([row["served"] for row in plan["services"] if "member list" in row["service"]], [served])
             self.assertEqual("forced-cluster-drops-entry" in str(plan["notes"]), risk)
             self.assertIn(f"{tool} snapshot restore", str(plan["notes"]))
-        self.assertIn("`member list` (only etcd 3.4)", self.quorate(*stalled, "--etcd", code=1))
-        self.assertIn("three numbers", self.quorate(*stalled, "--etcd-version=3.5", code=2))
+        self.assertIn("`member list` (only etcd 3.4)", self.stdout(*stalled, "--etcd", code=1))
+        self.assertIn("three numbers", self.refusal(*stalled, "--etcd-version=3.5"))
 
     def test_plan_follows_the_strict_check_of_the_version(self):
         one_down = "plan", "--members=m1,m2,m3,m4,m5", "--down=m5", "--seeds=1", "add-learner m6"
         for version, code in ("3.4.45", 1), ("3.5.29", 1), ("3.5.30", 0), ("3.6.10", 1), ("3.6.11", 0), ("3.7.0", 0):
-            self.assertNotIn("pass --etcd-version", self.quorate(*one_down, "--etcd-version", version, code=code))
-        self.assertIn("pass --etcd-version", self.quorate(*one_down, "--etcd", code=1))
+            self.assertNotIn("pass --etcd-version", self.stdout(*one_down, "--etcd-version", version, code=code))
+        self.assertIn("pass --etcd-version", self.stdout(*one_down, "--etcd", code=1))
         self.quorate(*one_down, "--down=m4", "--etcd-version=3.7.1", code=1)
-        pathlib.Path("plan.yaml").write_text(self.quorate(*one_down, "--etcd-version=3.7.1", "--scenario"))
+        pathlib.Path("plan.yaml").write_text(self.stdout(*one_down, "--etcd-version=3.7.1", "--scenario"))
         self.quorate("run", "plan.yaml")
         for version, code in ("3.4.3", 1), ("3.4.4", 0):
             self.quorate("plan", "--members=m1,m2", "--learners=m2", "--seeds=1", "promote m2", "--etcd-version", version, code=code)
@@ -283,12 +270,12 @@ class BuiltIn(Case):
             os.makedirs(f"d/member/{folder}")
         pathlib.Path(f"d/member/wal/{1:016x}-{9:016x}.wal").write_bytes(bytes.fromhex("04000000000000840804100000000000"))
         for path in "d", "d/member":
-            self.assertIn("belongs to etcd", self.quorate("wal", "verify", path, code=2))
+            self.assertIn("belongs to etcd", self.refusal("wal", "verify", path))
 
 
 class Etcd(Case):
     def test_a_restore_has_its_losses_and_no_cluster_without_voters(self):
-        said = self.quorate("run", self.scenario(*LOSES_THREE, members=2), "--on=sim:etcd", "--db=r.db")
+        said = self.stdout("run", self.scenario(*LOSES_THREE, members=2), "--on=sim:etcd", "--db=r.db")
         self.assertIn(">absent<", self.page("report", "--db=r.db"))
         self.assertIn("outcome: bad (3 acknowledged writes lost", said)
         self.assertNotRegex(said, r" 0 +1 +0\n")
@@ -309,23 +296,23 @@ class Etcd(Case):
 
     def test_the_command_on_the_page_repeats_an_upgrade(self):
         file = self.scenario("at: 0s, ctl: put a 1", "stop: n1", "after: 1s, start: {member: n1, program: new}", members=1)
-        said = self.quorate("run", file, "--on=sim:etcd", "--program", "new=" + shutil.which("etcd"), "--db=r.db")
+        said = self.stdout("run", file, "--on=sim:etcd", "--program", "new=" + shutil.which("etcd"), "--db=r.db")
         command = html.unescape(re.search(r">quorate (run [^<]*)", self.page("report", "--db=r.db"))[1])
-        self.assertIn(re.search("trace-hash.*", said)[0], self.quorate(*shlex.split(command)))
+        self.assertIn(re.search("trace-hash.*", said)[0], self.stdout(*shlex.split(command)))
 
     def test_a_young_lease_is_not_called_late(self):
         file = self.scenario("at: 0s, ctl: lease grant 3600, as: g", "ctl: 'lease timetolive ${g.lease}'", members=2)
-        self.assertNotIn("late-lease", str(json.loads(self.quorate("run", file, "--on=sim:etcd", "--json"))["caveats"]))
+        self.assertNotIn("late-lease", str(self.json("run", file, "--on=sim:etcd")["caveats"]))
 
     def test_plan_plays_its_cures_on_etcd(self):
-        plan = json.loads(self.quorate("plan", "--members=a,b", "--unstarted=b", "--seeds=1", "--on=sim:etcd", "--json", code=1))
+        plan = self.json("plan", "--members=a,b", "--unstarted=b", "--seeds=1", "--on=sim:etcd", code=1)
         self.assertRegex(plan["played_on"], r"^etcd 3")
         self.assertEqual([cure["works"] for cure in plan["cures"]], [True] * 3)
         self.assertEqual([row["served"] for row in plan["services"] if "member list" in row["service"]],
                          [plan["played_on"].startswith("etcd 3.4")])
 
     def test_plan_lets_etcd_notice_that_a_member_is_down(self):
-        said = self.quorate("plan", "--members=a,b,c", "--down=c", "add-learner d", "--seeds=1", "--on=sim:etcd", code=1)
+        said = self.stdout("plan", "--members=a,b,c", "--down=c", "add-learner d", "--seeds=1", "--on=sim:etcd", code=1)
         self.assertIn("REFUSED: unhealthy cluster", said)
 
     def test_a_panic_of_the_only_member_is_bad(self):
@@ -341,7 +328,7 @@ class Etcd(Case):
                              "at: 3s, ctl: member list --command-timeout=1s", members=2, rest="until: 6s")
         script = ("sleep 1; etcdctl endpoint health; echo code $?; "
                   "sleep 2; etcdctl member list --command-timeout=1s; echo code $?; sleep 2")
-        said = self.quorate("run", file, "--on=sim:etcd", "--story", "--", "sh", "-c", script)
+        said = self.stdout("run", file, "--on=sim:etcd", "--story", "--", "sh", "-c", script)
         ours = re.findall(r" op +(?:endpoint health|member list \S+) +(\w+)", said)
         self.assertEqual(len(ours), 2)
         self.assertEqual([word == "ok" for word in ours], [code == "0" for code in re.findall(r" app +code (\d)", said)])

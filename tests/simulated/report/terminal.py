@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """What `quorate run` and `campaign` print on a terminal, compared with a pipe: terminal.py QUORATE"""
 
-import contextlib
 import os
 import pathlib
 import pty
@@ -9,12 +8,14 @@ import re
 import shlex
 import subprocess
 import sys
-import tempfile
 import termios
 import unittest
 import unittest.mock
 
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+from support.terminal import in_pipe, on_terminal
+
 TWO_FAILURES = """version: 1
 scenario: wrong
 members: 3
@@ -27,28 +28,7 @@ expect:
 """
 
 
-def on_terminal(*words):
-    reader, writer = pty.openpty()
-    with subprocess.Popen([QUORATE, *words], stdout=writer, stderr=subprocess.DEVNULL):
-        os.close(writer)
-        text = b""
-        with contextlib.suppress(OSError):  # Linux reports the end of a terminal's output as EIO
-            while chunk := os.read(reader, 65536):
-                text += chunk
-    os.close(reader)
-    return text.decode().replace("\r", "")
-
-
-def in_pipe(*words):
-    return subprocess.run([QUORATE, *words], capture_output=True, text=True).stdout
-
-
-class Case(unittest.TestCase):
-    def setUp(self):
-        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
-
-
-class Terminal(Case):
+class Terminal(BaseCase):
     def test_bookkeeping_appears_only_in_a_pipe_or_with_verbose(self):
         concise = on_terminal("run", "leader-crash")
         for whole in in_pipe("run", "leader-crash"), on_terminal("run", "leader-crash", "--verbose"):
@@ -86,10 +66,10 @@ class Terminal(Case):
         self.assertEqual(len(line[1]), 29, line[1])
 
 
-class Campaign(Case):
+class Campaign(BaseCase):
     LONG = "a-key-" + "x" * 40 + " --print-value-only --consistency=l --command-timeout=4s --limit=1234"
 
-    def write(self, name, key):
+    def write_failing(self, name, key):
         step = f"{{at: 1s, ctl: get {key}, expect: {{contains: b}}}}"
         pathlib.Path(f"{name}.yaml").write_text(f"version: 1\nscenario: {name}\nmembers: 1\ntimeline: [{step}]\n")
 
@@ -101,8 +81,8 @@ class Campaign(Case):
             self.assertRegex(whole, r"(?s)\n  oracle .*\n  settle .*\nexit 0 \(worst: pass; 1 run: 1 pass\)\n$")
 
     def test_a_new_failure_follows_the_accepted_one_with_a_command_that_repeats_it(self):
-        self.write("old", "a")
-        self.write("new", "c")
+        self.write_failing("old", "a")
+        self.write_failing("new", "c")
         pathlib.Path("known").write_text("old step/*\n")
         said = on_terminal("campaign", "old.yaml", "new.yaml", "leader-crash", "--seeds=1..2", "--known=known")
         self.assertRegex(said, r"(?s)\naccepted by --known: step/\S+ \(2 runs\)\n\nNEW  unmet  step/\S+  \(2 of 6 runs\)\n"
@@ -111,7 +91,7 @@ class Campaign(Case):
         self.assertIn("verdict: unmet", in_pipe(*shlex.split(re.search(r"again: +quorate (.*)", said)[1])))
 
     def test_the_last_line_explains_why_failed_runs_exit_with_0(self):
-        self.write("old", "a")
+        self.write_failing("old", "a")
         words = "campaign", "old.yaml", "--seeds=1", "--known=step/*"
         self.assertIn("exit 0 (no new failure, 1 accepted; 1 run: 1 unmet)", on_terminal(*words))
         self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet)\n", in_pipe(*words))
@@ -141,7 +121,7 @@ class Campaign(Case):
                          r"(?s)1 member exited with an error.*an exit was allowed, because the member's disk had a fault")
 
     def test_brief_prints_the_summary_of_a_terminal_to_a_pipe(self):
-        self.write("old", "a")
+        self.write_failing("old", "a")
         words = "campaign", "old.yaml", "leader-crash", "--seeds=1"
         self.assertEqual(in_pipe(*words, "--brief"), on_terminal(*words))
         for other in "--json", "--verbose":
@@ -149,7 +129,7 @@ class Campaign(Case):
 
     def test_a_green_summary_fits_on_one_screen_with_any_number_of_tolerated_failures(self):
         for number in range(40):
-            self.write(f"old{number}", "a")
+            self.write_failing(f"old{number}", "a")
         pathlib.Path("known").write_text("".join(f"old{number} step/*\n" for number in range(20)))
         said = in_pipe("campaign", ".", "raft-storm-elections", "--seeds=1", "--known=known", "--baseline=sim", "--brief")
         self.assertIn("exit 0 (no regression, 20 inherited, 20 accepted; ", said)
@@ -157,18 +137,18 @@ class Campaign(Case):
         self.assertNotIn("broken", said)
 
     def test_the_sentence_of_a_failure_is_not_cut(self):
-        self.write("long", self.LONG)
+        self.write_failing("long", self.LONG)
         for said in on_terminal("campaign", "long.yaml", "--seeds=1"), in_pipe("campaign", "long.yaml", "--seeds=1"):
             self.assertIn(self.LONG, " ".join(said.split()))
 
     def test_scenarios_without_a_run_and_missed_situations_do_not_precede_a_failure(self):
-        self.write("first", "a")
+        self.write_failing("first", "a")
         words = "campaign", "first.yaml", "raft", "--seeds=1", "--max-failures=1", "--jobs=1"
         self.assertNotRegex(on_terminal(*words), "raft-storm-elections|situations")
         self.assertIn("No run reached these situations", on_terminal("campaign", "raft-storm-elections", "--seeds=1"))
 
     def test_a_pipe_has_the_tables_that_scripts_read_whatever_the_result(self):
-        self.write("first", "a")
+        self.write_failing("first", "a")
         said = in_pipe("campaign", "leader-crash", "nightly", "first.yaml", "raft-storm-elections", "--seeds=1", "--jobs=1")
         for row in r"leader-crash +1 +1 ", r"first +1 +0 ", r"focus +runs ":
             self.assertRegex(said, r"\n  " + row)

@@ -7,13 +7,15 @@ import pathlib
 import re
 import shutil
 import sys
-import tempfile
 import unittest
 
 import tables
 from runner import Runner, etcd_help
 
-QUORATE, BREAK_ETCD = (pathlib.Path(sys.argv.pop(1)).absolute() for _ in range(2))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import QUORATE, BaseCase
+
+BREAK_ETCD = pathlib.Path(sys.argv.pop(1)).absolute()
 # Single cases of a rule lack these by the timing of etcd's threads, which another seed or command line shifts.
 PRECONDITIONS_OF_CASES = {"comparable", "fresh-view"}
 
@@ -22,9 +24,10 @@ def unchecked_rules(result):
     return {row["rule"] for row in result.report["not_judged"] if set(row["lacks"]) - PRECONDITIONS_OF_CASES}
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        self.runner = Runner(QUORATE, BREAK_ETCD, self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
+        self.runner = Runner(QUORATE, BREAK_ETCD, self.dir)
 
     def assert_same_verdict(self, run, changed, verdict):
         before, after = self.runner.result(run), self.runner.result(changed)

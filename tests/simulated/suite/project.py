@@ -2,39 +2,26 @@
 import json
 import os
 import pathlib
-import subprocess
 import sys
-import tempfile
-import unittest
 from xml.etree import ElementTree
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
-UNSAFE, INVALID, UNDECIDED, UNMET, UNFINISHED = 1, 2, 6, 7, 8
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import BaseCase
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "project"
+        super().setUp()
+        self.dir /= "project"
         self.dir.mkdir()
-        self.env = {"PATH": f"{QUORATE.parent}:{os.environ['PATH']}"}
-
-    def write(self, name, text):
-        path = self.dir / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-        path.chmod(0o755 if text.startswith("#!") else 0o644)
-
-    def read(self, name):
-        return (self.dir / name).read_text()
+        self.env = {"PATH": os.environ["PATH"]}
+        self.put_in_path()
 
     def scenario(self, path, more="probe: {put: 200ms}\nuntil: 1s", members=1):
         self.write(f"{path}.yaml", f"version: 2\nscenario: {path.split('/')[-1]}\nmembers: {members}\n{more}\n")
 
     def shell(self, command, code=0):
-        done = subprocess.run(["bash", "-c", command], cwd=self.dir, env=self.env, text=True, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, code, f"{command}\n{done.stdout}")
-        return done.stdout
+        return self.execute(["bash", "-c", command], code)
 
     def suite(self, words="", code=0):
         """Runs `quorate test`, checks that JUnit has the same failed tests, and returns the tests by name."""

@@ -1,10 +1,15 @@
 """A project keeps one failure of each kind as a regression test: regressions.py QUORATE [TEST]."""
 import html
 import os
+import pathlib
 import re
+import sys
 import unittest
 
-from project import UNMET, Case
+from project import Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNMET
 
 WORKER = "#!/bin/sh\nwhile sleep 0.5; do etcdctl --command-timeout=500ms put alive yes || exit 3; done\n"
 PYTEST = """import subprocess, time

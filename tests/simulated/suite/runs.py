@@ -1,10 +1,15 @@
 """`quorate test` and quorate.yaml: runs.py QUORATE [TEST]."""
+import pathlib
 import re
 import signal
 import subprocess
+import sys
 import unittest
 
-from project import INVALID, UNDECIDED, UNFINISHED, UNMET, Case
+from project import Case
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNDECIDED, UNFINISHED, UNMET
 
 FAILS = "timeline: [{ctl: get a, expect: {contains: never}}]"
 HAS_APP = "apps: {job: {}}\nprobe: {put: 200ms}\nuntil: 1s"

@@ -1,49 +1,37 @@
 """Scenarios with `tls` as a user runs them: runs.py QUORATE [TEST]."""
 import json
-import os
+import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-QUORATE = os.path.abspath(sys.argv.pop(1))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import ROOT, BaseCase
+
 QUESTION = str(ROOT / "scenarios/questions/new-authority.yaml")
 SIMULATED = "--on", "sim:etcd"
 CURL = "curl -s --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY $ETCDCTL_ENDPOINTS"
-CLIENT = sys.executable, str(Path(__file__).with_name("client.py"))
-RELOADER = f"{sys.executable} {Path(__file__).with_name('reloader.py')}"
-WATCHER = f"{sys.executable} {Path(__file__).with_name('watcher.py')}"
+CLIENT = sys.executable, str(pathlib.Path(__file__).with_name("client.py"))
+RELOADER = f"{sys.executable} {pathlib.Path(__file__).with_name('reloader.py')}"
+WATCHER = f"{sys.executable} {pathlib.Path(__file__).with_name('watcher.py')}"
 CLIENT_USER = """calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}},
     {UserAdd: {name: client, options: {no_password: true}}}, {RoleAdd: {name: app}}, {UserGrantRole: {user: client, role: app}},
     {RoleGrantPermission: {name: app, perm: {permType: READWRITE, key: a}}}, {AuthEnable: {}}]"""
 
 
-class Case(unittest.TestCase):
+class Case(BaseCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.dir = Path(folder.name)
+        super().setUp()
+        self.env["TMPDIR"] = str(self.dir)
 
     def scenario(self, *steps, members=3, head=""):
-        lines = "".join(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps)
-        (self.dir / "own.yaml").write_text(
-            f"version: 1\nscenario: own\nmembers: {members}\ntls: true\nsettle: 2m\n{head}\ntimeline:\n{lines}")
-        return "own.yaml"
-
-    def quorate(self, *words, code=0, or_code=None):
-        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, env=dict(os.environ, TMPDIR=str(self.dir)))
-        self.assertIn(done.returncode, (code, or_code), done.stdout)
-        return done.stdout
+        keys = f"members: {members}\ntls: true\nsettle: 2m\n{head}"
+        return self.write_scenario(keys, "at: 0s", *steps, name="own", version=1)
 
     def plain(self, text, members="[n1, n2, n3]"):
         """Writes a scenario without `tls`."""
-        (self.dir / "plain.yaml").write_text(f"version: 2\nscenario: plain\nmembers: {members}\nboot: quick\n{text}\n")
-        return "plain.yaml"
+        return self.write_scenario(f"members: {members}\nboot: quick\n{text}", name="plain")
 
     def result(self, *words, code=0, options=SIMULATED):
         """Returns the JSON of a run with --tls."""
@@ -114,7 +102,7 @@ until: 4s"""
 
     def test_a_binary_without_the_function_for_secrets_cannot_pass_a_step_with_messages(self):
         etcd = self.dir / "etcd"
-        etcd.write_bytes(Path(shutil.which("etcd")).read_bytes().replace(b").writeKeyLog", b").writeKeyLoG"))
+        etcd.write_bytes(pathlib.Path(shutil.which("etcd")).read_bytes().replace(b").writeKeyLog", b").writeKeyLoG"))
         etcd.chmod(0o755)
         file = self.plain("timeline: [{at: 0s, link: n1 -> n2, messages: append, loss: 100%, for: 100ms}]\nuntil: 1s")
         run = self.result(file, options=("--on", f"sim:etcd={etcd}"), code=6)

@@ -4,7 +4,7 @@
 
 # These run once for each command, run or step.
 set(QUORATE_UNOPTIMISED
-    core/ctl sim/cmd.* sim/scenario.* sim/manifest sim/diagnosis.* "sim/output(/report|/outfile)?"
+    core/ctl sim/cmd.* sim/scenario.* sim/manifest sim/systemd sim/diagnosis.* "sim/output(/report|/outfile)?"
     "sim/run/(timeline|pods|operator|hosts|nemesis|phases).*"
     "sim/tools/(campaign|comparison|plan|runbook|settings|shrink)"
     "sim/platform/(certificates|child|processes|target|simulated/debugger)"

@@ -1,13 +1,10 @@
 /* Lists of words and variables, and the options of programs. */
 #include <stdlib.h>
 
-#include "base/duration.h"
-#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 
-#define TIME_SPAN_MAX_NS (INT64_MAX / 8)
-#define BLANKS           " \t\r\n"
+#define BLANKS " \t\r\n"
 
 void words_add(struct mem *mem, struct words *words, const char *word)
 {
@@ -146,40 +143,6 @@ void words_sort(struct words *words)
     }
     words->count = kept;
     words->items[kept] = NULL;
-}
-
-bool time_span_read(const char *text, int64_t *time_ns)
-{
-    static const struct {
-        const char *names;
-        int64_t ns;
-    } units[] = {{"us usec", MS_NS / 1000},
-                 {"ms msec", MS_NS},
-                 {" s sec second seconds", SEC_NS},
-                 {"m min minute minutes", MIN_NS},
-                 {"h hr hour hours", 60 * MIN_NS},
-                 {"d day days", MIN_NS * 60 * 24},
-                 {"w week weeks", MIN_NS * 60 * 24 * 7}};
-    *time_ns = strcmp(text, "infinity") == 0 ? INT64_MAX : 0;
-    while (*time_ns < TIME_SPAN_MAX_NS && *text != '\0') {
-        char *end;
-        char unit[16] = "";
-        const double count = strtod(text, &end);
-        const char *name = end + strspn(end, " ");
-        const size_t len = strcspn(name, " 0123456789");
-        size_t i = 0;
-        memcpy(unit, name, MIN(len, sizeof(unit) - 1));
-        while (i < COUNT(units) && !word_is_in(unit, units[i].names)) {
-            i++;
-        }
-        if (end == text || i == COUNT(units) ||
-            !(count >= 0 && count * (double)units[i].ns <= (double)TIME_SPAN_MAX_NS)) {
-            return false;
-        }
-        *time_ns += (int64_t)(count * (double)units[i].ns);
-        text = name + len;
-    }
-    return true;
 }
 
 /* Options ---------------------------------------------------------------------------------------*/

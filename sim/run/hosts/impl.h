@@ -110,8 +110,6 @@ const char *word_quoted(struct mem *mem, const char *word);
 /* True if the word is one of those between the blanks of the list. One there that ends in `*`
  * stands for all that begin like it. */
 bool word_is_in(const char *word, const char *list);
-/* Reads a time span of systemd.time(7), such as `90` or `1min 30s`. `infinity` is INT64_MAX. */
-bool time_span_read(const char *text, int64_t *time_ns);
 /* Reads the next option into p->option and p->value. `with_value` lists those that take one.
  * Returns false at an operand, at the end, and once the program has ended. */
 bool program_next_option(struct program *p, const char *with_value);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/scripts.h"
 #include "impl.h"
+#include "systemd/values.h"
 
 #define WITH_VALUE  "-B -b -c -D -E -e -F -I -i -J -L -l -m -O -o -p -Q -R -S -W -w"
 #define SECONDS_MAX 86400
@@ -21,7 +22,7 @@ static int number_of(struct program *p, const struct login *login, const char *k
     const char *text = login_get(login, key, otherwise);
     int64_t time_ns = 0;
     if (strcmp(text, "none") != 0 &&
-        (strchr(text, '.') != NULL || !time_span_read(text, &time_ns))) {
+        (strchr(text, '.') != NULL || !systemd_time_span_read(text, &time_ns))) {
         program_fail(p, SSH_FAILED, "command-line line 0: invalid time value.");
     }
     return (int)MIN(time_ns / SEC_NS, SECONDS_MAX);

@@ -7,6 +7,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "systemd/values.h"
 #include "unit.h"
 
 #define WITH_VALUE \
@@ -137,7 +138,8 @@ static int64_t read_timestamp(struct program *p)
     if (text_ends_with(text, " ago")) {
         text = text_printf(host->journal->mem, "-%.*s", (int)(strlen(text) - strlen(" ago")), text);
     }
-    if (word_is_in(text, "-* +*") && time_span_read(text + 1, &number) && number != INT64_MAX) {
+    if (word_is_in(text, "-* +*") && systemd_time_span_read(text + 1, &number) &&
+        number != INT64_MAX) {
         return *text == '-' ? now_ns - number : now_ns + number;
     }
     if (!read_date(text, wall_seconds(host, now_ns) / DAY_SECONDS * DAY_SECONDS, &number)) {

@@ -142,8 +142,6 @@ void unit_keys_finish(struct journal *journal, struct unit_file *file);
 const char *unit_setting(const struct unit_file *file, const char *key, const char *otherwise);
 bool unit_setting_is(const struct unit_file *file, const char *key, const char *values);
 struct words unit_setting_words(struct mem *mem, const struct unit_file *file, const char *key);
-/* Reads SOFT[:HARD]. */
-bool unit_limit_read(const char *text, uint64_t limits[2]);
 
 /* unit_variables.c */
 /* Adds the variables of the unit. Returns false if a file that it requires is missing. */

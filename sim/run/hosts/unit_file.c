@@ -1,6 +1,7 @@
 /* Finds and reads the files of a unit (systemd.syntax(7), systemd.unit(5)). */
 #include "base/each.h"
 #include "base/text.h"
+#include "systemd/syntax.h"
 #include "unit.h"
 
 /* On most systems /lib is a link to /usr/lib. */
@@ -13,28 +14,6 @@ struct reading {
     struct unit_file *file;
     struct buf text;
 };
-
-/* Returns the next line that is no comment. A backslash continues it, unless a blank follows. */
-static struct slice next_line(struct slice *rest, struct buf *line)
-{
-    buf_clear(line);
-    while (rest->len > 0) {
-        const struct slice part = text_line(rest);
-        if (slice_starts_with(text_trim(part), "#") || slice_starts_with(text_trim(part), ";")) {
-            continue;
-        }
-        bool continues = false;
-        for (size_t i = part.len; i > 0 && part.ptr[i - 1] == '\\'; i--) {
-            continues = !continues;
-        }
-        buf_add(line, part.ptr, continues ? part.len - 1 : part.len);
-        if (!continues) {
-            break;
-        }
-        buf_add_u8(line, ' ');
-    }
-    return text_trim(buf_slice(line));
-}
 
 /* Returns NULL if the value has a specifier that is not supported. */
 static const char *with_specifiers(const struct reading *r, struct slice value)
@@ -73,7 +52,7 @@ static bool read_file(struct reading *r, const char *path)
         buf_printf(&r->text, "%s# %s\n%s", r->text.len > 0 ? "\n" : "", path, buf_cstr(&content));
     }
     for (struct slice rest = buf_slice(&content); rest.len > 0;) {
-        const struct slice line = next_line(&rest, &buffer);
+        const struct slice line = systemd_next_line(&rest, &buffer);
         struct slice value = line;
         if (slice_starts_with(line, "[")) {
             section = journal_shared(journal, line);

@@ -7,13 +7,13 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "systemd/values.h"
 #include "unit.h"
 
-#define UNIT        "[Unit]"
-#define SERVICE     "[Service]"
-#define INSTALL     "[Install]"
-#define KEY_BYTES   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-#define PERCENT_MIN 10 /* of the machine's memory or tasks, which is enough for etcd */
+#define UNIT      "[Unit]"
+#define SERVICE   "[Service]"
+#define INSTALL   "[Install]"
+#define KEY_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
 enum key_kind {
     KEY_WITHOUT_EFFECT,
@@ -143,39 +143,6 @@ struct words unit_setting_words(struct mem *mem, const struct unit_file *file, c
 
 /* Values ----------------------------------------------------------------------------------------*/
 
-static bool read_amount(struct slice text, uint64_t *amount)
-{
-    static const char factors[] = "KMGT";
-    char digits[32] = "";
-    char *end;
-    if (text.len == 0 || text.len >= sizeof(digits)) {
-        return false;
-    }
-    memcpy(digits, text.ptr, text.len);
-    double number = strtod(digits, &end); /* which also reads `infinity` */
-    const char *factor = *end != '\0' ? strchr(factors, *end) : NULL;
-    if (end == digits || !(number >= 0)) {
-        return false;
-    }
-    if (factor != NULL) {
-        number *= (double)(UINT64_C(1024) << (10 * (factor - factors)));
-        end++;
-    } else if (*end == '%') {
-        number = number >= PERCENT_MIN ? (double)INT64_MAX : 0;
-        end++;
-    }
-    *amount = number < (double)INT64_MAX ? (uint64_t)number : UINT64_MAX;
-    return *end == '\0';
-}
-
-bool unit_limit_read(const char *text, uint64_t limits[2])
-{
-    struct slice hard = slice_str(text);
-    const struct slice soft = slice_cut(&hard, ':');
-    return read_amount(soft, &limits[0]) && read_amount(hard.len > 0 ? hard : soft, &limits[1]) &&
-           limits[0] <= limits[1];
-}
-
 static const char *plain_choice(const char *value)
 {
     char lower[8] = "";
@@ -194,12 +161,12 @@ static bool is_valid(const struct key *key, const char *value)
     uint64_t limits[2];
     switch (key->kind) {
     case KEY_CHOICE: return word_is_in(value, key->valid);
-    case KEY_TIME: return *value != '\0' && time_span_read(value, &number);
+    case KEY_TIME: return *value != '\0' && systemd_time_span_read(value, &number);
     case KEY_NUMBER: return slice_to_i64(slice_str(value), &number) == 0;
     case KEY_MODE:
         return *value != '\0' && strspn(value, "01234567") == strlen(value) &&
                strtoul(value, NULL, 8) <= 07777;
-    case KEY_LIMIT: return *value == '\0' || unit_limit_read(value, limits);
+    case KEY_LIMIT: return *value == '\0' || systemd_limit_read(value, limits);
     case KEY_DEPENDENCIES: return *value != '\0';
     default: return true;
     }
@@ -322,7 +289,7 @@ static bool is_supported(struct journal *journal, const struct unit_file *file, 
             return false;
         }
     }
-    if (key->kind == KEY_LIMIT && unit_limit_read(unit_setting(file, name, ""), limits)) {
+    if (key->kind == KEY_LIMIT && systemd_limit_read(unit_setting(file, name, ""), limits)) {
         return limits[0] >= key->least;
     }
     if (strcmp(name, "RestrictAddressFamilies") == 0) {
@@ -342,7 +309,7 @@ static bool is_supported(struct journal *journal, const struct unit_file *file, 
 static int64_t time_of(const struct unit_file *file, const char *key, const char *otherwise)
 {
     int64_t time_ns = 0;
-    (void)time_span_read(unit_setting(file, key, otherwise), &time_ns);
+    (void)systemd_time_span_read(unit_setting(file, key, otherwise), &time_ns);
     return time_ns == 0 && word_is_in(key, "Timeout*") ? INT64_MAX : time_ns;
 }
 

@@ -6,6 +6,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "systemd/values.h"
 #include "unit.h"
 
 #define EXIT_NAMESPACE 226
@@ -228,7 +229,8 @@ static struct agent_setup setup_of(const struct unit *u, const struct sandbox *s
     const long nice = strtol(unit_setting(&u->file, "Nice", "0"), NULL, 10);
     struct agent_setup setup = {.umask = unit_umask(u),
                                 .nice = nice >= -20 && nice <= 19 ? (int)nice : 0};
-    (void)unit_limit_read(unit_setting(&u->file, "LimitNOFILE", "1024:524288"), setup.open_files);
+    (void)systemd_limit_read(unit_setting(&u->file, "LimitNOFILE", "1024:524288"),
+                             setup.open_files);
     for (int i = 0; i < 2; i++) {
         setup.open_files[i] = MIN(setup.open_files[i], OPEN_FILES_MAX);
     }

@@ -1,6 +1,7 @@
 /* The variables of a unit, and their use in its commands (systemd.exec(5)). */
 #include "base/each.h"
 #include "base/text.h"
+#include "systemd/syntax.h"
 #include "unit.h"
 
 #define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
@@ -9,34 +10,6 @@ static bool is_assignment(const char *text)
 {
     const size_t len = strspn(text, NAME_BYTES);
     return len > 0 && text[len] == '=';
-}
-
-/* Reads a value up to the end of its line, or of its quotes, and removes it from *rest. Quotes
- * count only at its beginning, or right after other quotes. */
-static void cut_value(struct slice *rest, struct buf *out)
-{
-    uint8_t quote = 0;
-    bool is_plain = false;
-    size_t kept = out->len;
-    size_t at = 0;
-    for (; at < rest->len && (quote != 0 || rest->ptr[at] != '\n'); at++) {
-        const uint8_t c = rest->ptr[at];
-        const uint8_t next = at + 1 < rest->len ? rest->ptr[at + 1] : '\n';
-        const bool is_blank = quote == 0 && (c == ' ' || c == '\t' || c == '\r');
-        if (c == '\\' && (quote == 0 || (quote == '"' && strchr("\"\\`$\n", next) != NULL))) {
-            buf_add(out, &next, next != '\n');
-            is_plain |= quote == 0;
-            at++;
-        } else if (quote == 0 ? !is_plain && (c == '"' || c == '\'') : c == quote) {
-            quote ^= c;
-        } else if (!is_blank || is_plain) {
-            buf_add_u8(out, c);
-            is_plain |= quote == 0;
-        }
-        kept = is_blank ? kept : out->len;
-    }
-    out->len = kept;
-    *rest = slice_from(*rest, at + 1);
 }
 
 /* This is no shell: nothing is substituted, and a line with `export` is ignored. */
@@ -52,7 +25,7 @@ static void read_variables(struct mem *mem, struct slice rest, struct words *var
         struct buf assignment = {.mem = mem};
         buf_add_slice(&assignment, text_trim(slice_cut(&rest, '=')));
         buf_add_u8(&assignment, '=');
-        cut_value(&rest, &assignment);
+        systemd_cut_value(&rest, &assignment);
         if (is_assignment(buf_cstr(&assignment))) {
             vars_set(mem, vars, buf_cstr(&assignment));
         }

@@ -1,0 +1,1 @@
+quorate_module(systemd_unit DEPS base)

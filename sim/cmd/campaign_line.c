@@ -15,13 +15,11 @@
 
 struct campaign_line campaign_line_default(void)
 {
-    return (struct campaign_line){
-        .options = {
-            .jobs = cmd_processors(CAMPAIGN_JOBS_MAX), .shard = 1, .shards = 1, .build = BUILD_ID}};
+    return campaign_line_of_build(BUILD_ID);
 }
 
 /* Parses the value of --seeds: "A..B", or "A" for a single seed. */
-int campaign_take_seeds(void *into, const char *value)
+int campaign_take_seeds(void *into, const char *value, struct messages *messages)
 {
     struct campaign_line *c = into;
     const char *dots = strstr(value, "..");
@@ -31,25 +29,25 @@ int campaign_take_seeds(void *into, const char *value)
         slice_to_u64(last, &c->options.seed_last) != 0 ||
         c->options.seed_last < c->options.seed_first ||
         c->options.seed_last - c->options.seed_first >= SEEDS_MAX) {
-        return option_refuse("--seeds", "a range like 1..100", value);
+        return option_refuse("--seeds", "a range like 1..100", value, messages);
     }
     c->seeds_given = true;
     return 0;
 }
 
-int campaign_take_jobs(void *into, const char *value)
+int campaign_take_jobs(void *into, const char *value, struct messages *messages)
 {
     struct campaign_line *c = into;
     uint64_t jobs = 0;
     if (slice_to_u64(slice_str(value), &jobs) != 0 || jobs == 0 || jobs > CAMPAIGN_JOBS_MAX) {
-        return option_refuse("--jobs", "a number from 1 to 256", value);
+        return option_refuse("--jobs", "a number from 1 to 256", value, messages);
     }
     c->options.jobs = (size_t)jobs;
     c->jobs_given = true;
     return 0;
 }
 
-int campaign_take_shard(void *into, const char *value)
+int campaign_take_shard(void *into, const char *value, struct messages *messages)
 {
     struct campaign_line *c = into;
     const char *slash = strchr(value, '/');
@@ -57,7 +55,7 @@ int campaign_take_shard(void *into, const char *value)
         slice_to_u64(slice_of(value, (size_t)(slash - value)), &c->options.shard) != 0 ||
         slice_to_u64(slice_str(slash + 1), &c->options.shards) != 0 || c->options.shard == 0 ||
         c->options.shard > c->options.shards) {
-        return option_refuse("--shard", "a shard like 1/4 (the first of four)", value);
+        return option_refuse("--shard", "a shard like 1/4 (the first of four)", value, messages);
     }
     return 0;
 }
@@ -128,4 +126,57 @@ void campaign_meter_end(const struct campaign_meter *meter)
     if (meter->terminal) {
         progress_write("");
     }
+}
+
+struct tool_meter {
+    struct progress_meter meter; /* must be the first field, because its functions cast it */
+    struct campaign_meter campaign;
+    struct run_meter run;
+    bool shows_run;
+    int64_t first_ns;
+    int64_t interval_ns;
+    struct mem *mem;
+};
+
+static void show_campaign(struct campaign_sink *sink, const struct campaign_progress *p)
+{
+    on_progress(&((struct tool_meter *)sink)->campaign.sink, p);
+}
+
+static void begin_campaign(struct progress_meter *meter, const char *label)
+{
+    struct tool_meter *m = (struct tool_meter *)meter;
+    m->shows_run = false;
+    campaign_meter_begin(&m->campaign, m->mem, label);
+    m->campaign.next_ns = m->first_ns > 0 ? m->first_ns : PLAIN_NS;
+    m->campaign.interval_ns = m->interval_ns > 0 ? m->interval_ns : PLAIN_NS;
+}
+
+static struct run_progress *begin_run(struct progress_meter *meter, const char *label)
+{
+    struct tool_meter *m = (struct tool_meter *)meter;
+    m->shows_run = true;
+    run_meter_begin(&m->run, m->mem, label);
+    return isatty(STDERR_FILENO) == 1 ? &m->run.progress : NULL;
+}
+
+static void end_line(struct progress_meter *meter)
+{
+    struct tool_meter *m = (struct tool_meter *)meter;
+    if (m->shows_run) {
+        run_meter_end(&m->run);
+    } else {
+        campaign_meter_end(&m->campaign);
+    }
+}
+
+struct progress_meter *progress_meter_new(int64_t first_ns, int64_t interval_ns, struct mem *mem)
+{
+    struct tool_meter *m = mem_alloc(mem, sizeof(*m));
+    *m = (struct tool_meter){
+        .meter = {{.progress = show_campaign}, begin_campaign, begin_run, end_line},
+        .first_ns = first_ns,
+        .interval_ns = interval_ns,
+        .mem = mem};
+    return &m->meter;
 }

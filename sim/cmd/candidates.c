@@ -6,7 +6,7 @@
 #include "campaign/campaign.h"
 #include "checkup/checkup.h"
 #include "etcd_bugs/table.h"
-#include "installed.h"
+#include "inputs/installed.h"
 #include "journal/call.h"
 #include "journal/known.h"
 #include "rules/bug.h"

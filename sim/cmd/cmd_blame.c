@@ -9,7 +9,9 @@
 #include "base/duration.h"
 #include "base/json.h"
 #include "build.h"
-#include "input_run.h"
+#include "campaign/cpu_count.h"
+#include "common_options.h"
+#include "replay/input_run.h"
 #include "shrink/blame.h"
 
 #define SEEDS_MAX           10000
@@ -202,7 +204,7 @@ static int blame(struct blaming *b)
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct blaming b = {.seeds = 20, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
+    struct blaming b = {.seeds = 20, .jobs = cpu_count_usable(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
     int named = app_options_parse(command, &b, &b.subject.platforms.given.apps, count, words);
     if (named < 0) {
@@ -210,7 +212,8 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     b.blame.mem = mem_pool_mem(pool);
-    if (input_run_open(&b.subject, named > 0 ? words[0] : NULL, b.blame.mem) == 0) {
+    if (input_run_open(&b.subject, named > 0 ? words[0] : NULL, b.blame.mem, BUILD_ID, cmd_output(),
+                       cmd_messages()) == 0) {
         code = blame(&b);
     }
     input_run_close(&b.subject);

@@ -13,11 +13,12 @@
 #include "base/duration.h"
 #include "base/list.h"
 #include "base/text.h"
-#include "bug_survey.h"
+#include "campaign/cpu_count.h"
 #include "campaign_line.h"
-#include "platforms.h"
+#include "inputs/platforms.h"
 #include "runner/runner.h"
 #include "shipped/shipped.h"
+#include "survey/bug_survey.h"
 
 #define CLUSTERS_MAX 16
 /* No further round begins on real processes after this time, because a run can take half a minute.
@@ -111,7 +112,7 @@ static int choose_platform(struct asking *a, const char *program)
         return 0;
     }
     a->platforms.given.on = platform_name(on != NULL ? on : "etcd", program, mem);
-    if (platforms_open(&a->platforms, 1, mem) != 0) {
+    if (platforms_open(&a->platforms, 1, mem, cmd_messages()) != 0) {
         return ERR_USAGE;
     }
     a->survey.target = a->platforms.targets[0];
@@ -174,7 +175,7 @@ static int run_round(struct asking *a, const char *folder, int64_t limit_ns)
     options.time_ns = limit_ns;
     options.only_summaries = true;
     if (!target_can(a->target, HAS_VIRTUAL_TIME) && !a->line.jobs_given) {
-        options.jobs = 4 * cmd_processors(CLUSTERS_MAX / 4); /* such runs mostly wait */
+        options.jobs = 4 * cpu_count_usable(CLUSTERS_MAX / 4); /* such runs mostly wait */
     }
     struct campaign *c = campaign_new(mem, &options);
     int err = campaign_add(c, folder, &why);

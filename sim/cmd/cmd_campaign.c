@@ -9,17 +9,21 @@
 
 #include "base/duration.h"
 #include "base/mem.h"
+#include "build.h"
 #include "campaign/baseline.h"
-#include "campaign_command.h"
-#include "installed.h"
+#include "campaign_line.h"
+#include "common_options.h"
+#include "inputs/campaign_command.h"
+#include "inputs/installed.h"
+#include "known_option.h"
 
 #define BRIEF_PROGRESS_NS (10 * MIN_NS)
 
-static int take_unreached(void *into, const char *value)
+static int take_unreached(void *into, const char *value, struct messages *messages)
 {
     struct campaign_command *c = into;
     c->line.options.unreached_path = value;
-    return list_option_read(value, &c->unreached);
+    return list_option_read(value, &c->unreached, messages);
 }
 
 static void tell_ci(const struct campaign_command *running, const struct campaign *c,
@@ -29,15 +33,8 @@ static void tell_ci(const struct campaign_command *running, const struct campaig
     struct buf suite = {.mem = mem};
     campaign_junit(c, &suite);
     annotations_add_campaign(&annotations, c);
-    (void)ci_reports_write(&running->reports, &suite, &annotations, running->json);
-}
-
-static void begin_meter(struct campaign_command *running, struct mem *mem, const char *label)
-{
-    campaign_meter_begin(&running->meter, mem, label);
-    if (running->brief) {
-        running->meter.next_ns = running->meter.interval_ns = BRIEF_PROGRESS_NS;
-    }
+    print_annotations(&running->reports, &annotations, running->json);
+    (void)ci_reports_write(&running->reports, &suite, &annotations, cmd_messages());
 }
 
 static void run_baseline(struct campaign_command *running, struct campaign *c, struct mem *mem)
@@ -48,16 +45,16 @@ static void run_baseline(struct campaign_command *running, struct campaign *c, s
         buf_clear(&why);
     }
     if (baseline_needs_runs(c)) {
-        begin_meter(running, mem, "baseline");
+        running->meter->begin(running->meter, "baseline");
         if (baseline_repeat(c, &running->baseline, &why) != 0) {
-            campaign_meter_end(&running->meter);
+            running->meter->end(running->meter);
             cmd_say(stderr, "quorate: --baseline: %s\n", buf_cstr(&why));
         }
     }
     buf_clear(&why);
-    begin_meter(running, mem, "comparing");
+    running->meter->begin(running->meter, "comparing");
     int err = baseline_compare(c, running->baseline != NULL ? running->baseline : c, &why);
-    campaign_meter_end(&running->meter);
+    running->meter->end(running->meter);
     if (err != 0) {
         cmd_say(stderr, "quorate: --baseline: %s\n", buf_cstr(&why));
     }
@@ -96,7 +93,7 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     buf_init(&why, mem);
     buf_init(&mistakes, mem);
     for (int i = 0; i < count; i++) {
-        int one = installed_find(paths[i], &found);
+        int one = installed_find(paths[i], &found, cmd_messages());
         if (one == 0) {
             one = campaign_command_add(c, buf_cstr(&found), &mistakes);
         }
@@ -115,23 +112,23 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
         used |= app_options_used(&running->platforms.given.apps, campaign_scenario(c, i));
     }
     app_options_warn(&running->platforms.given.apps,
-                     err == 0 && !lacks_failpoints ? used : UINT32_MAX);
+                     err == 0 && !lacks_failpoints ? used : UINT32_MAX, cmd_messages());
     if (running->lists) {
         return err == 0 && !lacks_failpoints ? list_runs(running, c, &out) : EXIT_INVALID;
     }
     ci_reports_choose(&running->reports);
-    if (ci_reports_check(&running->reports, mem) != 0) {
+    if (ci_reports_check(&running->reports, mem, cmd_messages()) != 0) {
         return EXIT_INVALID;
     }
     campaign_junit(c, &out);
-    ci_reports_write_interim(&running->reports, &out);
+    ci_reports_write_interim(&running->reports, &out, cmd_messages());
     buf_clear(&out);
     if (err != 0 || lacks_failpoints) {
         cmd_say(stderr, "nothing was run\n");
         return err == 0 && running->baseline_name != NULL ? BASELINE_UNTESTED : EXIT_INVALID;
     }
     err = campaign_go(c, &why);
-    campaign_meter_end(&running->meter);
+    running->meter->end(running->meter);
     if (err != 0 && !campaign_ran(c)) {
         cmd_say(stderr, "quorate: %s\nnothing was run\n", buf_cstr(&why));
         bool skips = running->baseline_name != NULL && campaign_scenario(c, 0) == NULL;
@@ -188,13 +185,16 @@ static int run(const struct command *command, int count, char **words)
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct mem *mem = mem_pool_mem(pool);
     int code = EXIT_INVALID;
-    int paths = campaign_command_parse(&running, command, count, words, mem);
-    int err = paths >= 0 ? campaign_command_open(&running, mem) : ERR_USAGE;
+    campaign_command_init(&running, BUILD_ID, mem);
+    int paths = app_options_parse(command, &running, &running.platforms.given.apps, count, words);
+    const int64_t interval_ns = running.brief ? BRIEF_PROGRESS_NS : 0;
+    running.meter = progress_meter_new(interval_ns, interval_ns, mem);
+    int err = paths >= 0 ? campaign_command_open(&running, mem, cmd_messages()) : ERR_USAGE;
     err = err == 0 ? check_options(command, &running) : err;
     if (err == 0) {
         running.line.options.repeats_open_failures = true;
         running.line.options.is_resumable = true;
-        begin_meter(&running, mem, NULL);
+        running.meter->begin(running.meter, NULL);
         struct campaign *c = campaign_new(mem, &running.line.options);
         code = go(&running, c, paths, words, mem);
         campaign_free(running.baseline);

@@ -3,17 +3,18 @@
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
-#include "report_dir.h"
+#include "pages/report_dir.h"
 
 #include "base/duration.h"
 #include "base/list.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "build.h"
+#include "common_options.h"
 #include "comparison/comparison.h"
-#include "installed.h"
+#include "inputs/installed.h"
+#include "inputs/platforms.h"
 #include "output/output.h"
-#include "platforms.h"
 #include "scenario/etcd_differs.h"
 #include "scenario/printed_command.h"
 
@@ -36,7 +37,7 @@ struct comparing {
     struct campaign *campaigns[PLATFORMS_MAX];
 };
 
-static int take_during(void *into, const char *value)
+static int take_during(void *into, const char *value, struct messages *messages)
 {
     struct comparing *c = into;
     struct campaign_options *o = &c->line.options;
@@ -47,7 +48,7 @@ static int take_during(void *into, const char *value)
         duration_parse(text_trim(slice_of(value, (size_t)dots)), &o->figures_from_ns) != 0 ||
         duration_parse(text_trim(slice_from(text, (size_t)dots + 2)), &o->figures_to_ns) != 0 ||
         o->figures_from_ns < 0 || o->figures_to_ns <= o->figures_from_ns) {
-        return option_refuse("--during", "an interval like 10s..30s", value);
+        return option_refuse("--during", "an interval like 10s..30s", value, messages);
     }
     return 0;
 }
@@ -95,7 +96,7 @@ static bool prepare(struct comparing *c, size_t platform, int count, char **path
     options.only_summaries = options.db == NULL;
     c->campaigns[platform] = campaign_new(c->mem, &options);
     for (int i = 0; i < count; i++) {
-        good = installed_find(paths[i], &found) == 0 &&
+        good = installed_find(paths[i], &found, cmd_messages()) == 0 &&
                campaign_add(c->campaigns[platform], buf_cstr(&found), &mistakes) == 0 && good;
     }
     size_t before = mistakes.len;
@@ -135,7 +136,7 @@ static void add_sides(struct comparing *c, int count, char **paths)
         }
         used |= app_options_used(&c->platforms.given.apps, campaign_scenario(c->campaigns[0], i));
     }
-    app_options_warn(&c->platforms.given.apps, used);
+    app_options_warn(&c->platforms.given.apps, used, cmd_messages());
 }
 
 /* Runs the campaigns, until a signal or an error ends one. Returns the worst verdict. */
@@ -164,7 +165,7 @@ static enum verdict run_campaigns(struct comparing *c)
 static int open_files(struct comparing *c)
 {
     static const char *const endings[] = {".csv", ".gp", ".svg", ".png"};
-    int err = report_dir_open(&c->files, c->dir, c->mem);
+    int err = report_dir_open(&c->files, c->dir, c->mem, cmd_messages());
     for (size_t i = 0; i < COUNT(endings) && err == 0; i++) {
         err = report_dir_check(&c->files, FILE_NAME, endings[i]);
     }
@@ -183,7 +184,7 @@ static int write_files(struct comparing *c, const char *notes)
     const int chart_err = err == 0 ? report_dir_draw(&c->files, FILE_NAME, &script, &svg) : err;
     comparison_page(c->comparison, buf_slice(&svg), notes, &page);
     err = err == 0 ? report_dir_write(&c->files, "index", ".html", &page) : err;
-    return report_dir_close(&c->files, err, stderr) != 0 ? ERR_IO : chart_err;
+    return report_dir_close(&c->files, err, cmd_messages()) != 0 ? ERR_IO : chart_err;
 }
 
 /* Says which figures are not those of etcd, or mean nothing. */
@@ -268,7 +269,7 @@ static int run(const struct command *command, int count, char **words)
     struct comparing c = {.line = campaign_line_default(), .mem = mem_pool_mem(pool)};
     int code = EXIT_INVALID;
     int paths = app_options_parse(command, &c, &c.platforms.given.apps, count, words);
-    if (paths >= 0 && platforms_open(&c.platforms, PLATFORMS_MAX, c.mem) == 0) {
+    if (paths >= 0 && platforms_open(&c.platforms, PLATFORMS_MAX, c.mem, cmd_messages()) == 0) {
         code = go(&c, paths, words);
     }
     for (size_t i = 0; i < PLATFORMS_MAX; i++) {

@@ -133,7 +133,7 @@ static int run(const struct command *command, int count, char **words)
     }
     const bool is_bash = strcmp(words[0], "bash") == 0;
     if (!is_bash && strcmp(words[0], "zsh") != 0) {
-        (void)option_refuse("SHELL", "bash or zsh", words[0]);
+        (void)option_refuse("SHELL", "bash or zsh", words[0], cmd_messages());
         return EXIT_INVALID;
     }
     (void)fputs(is_bash ? completion_bash : completion_zsh, stdout);

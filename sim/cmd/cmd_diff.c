@@ -16,7 +16,8 @@
 #include "base/list.h"
 #include "base/text.h"
 #include "build.h"
-#include "saved_run.h"
+#include "common_options.h"
+#include "replay/saved_run.h"
 
 #define PARTS_MAX 256 /* maximum number of parts in a trace: members, clients and the world */
 
@@ -71,7 +72,7 @@ static int side_read(struct side *side, const char *db, const char *id,
                      const struct app_commands *apps, struct mem *mem)
 {
     side->mem = mem;
-    int err = saved_run_open(db, id, mem, &side->kept);
+    int err = saved_run_open(db, id, mem, &side->kept, BUILD_ID, cmd_messages());
     if (err != 0) {
         return err;
     }
@@ -102,7 +103,8 @@ static int side_read(struct side *side, const char *db, const char *id,
         side->lines = NULL;
         side->count = 0;
     }
-    err = saved_run_choose_platform(&side->kept, &(struct platforms){.given.apps = *apps}, mem);
+    err = saved_run_choose_platform(&side->kept, &(struct platforms){.given.apps = *apps}, mem,
+                                    cmd_messages());
     if (err != 0) {
         return err;
     }
@@ -307,7 +309,7 @@ static void tell_side(const struct side *side, const char *name)
             run->build, BUILD_ID);
     }
     if (strcmp(side->hash, run->trace_hash) != 0) {
-        saved_run_tell_libraries(&side->kept);
+        saved_run_tell_libraries(&side->kept, cmd_output());
     }
 }
 

@@ -4,13 +4,13 @@
 #include "cmd.h"
 #include "command.h"
 #include "etcd_bugs/table.h"
-#include "platform_table.h"
+#include "explain/platform_table.h"
 
 #include "base/mem.h"
+#include "explain/symptoms.h"
+#include "explain/topics.h"
 #include "rules/bug_match.h"
 #include "rules/explain.h"
-#include "symptoms.h"
-#include "topics.h"
 
 struct explaining {
     bool json;
@@ -74,9 +74,9 @@ static int explain_log(const struct explaining *e, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
     struct symptom_log *log = mem_zalloc(out->mem, 1, sizeof(*log));
-    int err = symptoms_read_log("-", &text, log);
+    int err = symptoms_read_log("-", &text, log, cmd_messages());
     if (err == 0) {
-        (void)symptoms_explain(buf_slice(&text), log, e->json, out);
+        (void)symptoms_explain(buf_slice(&text), log, e->json, out, cmd_messages());
     }
     return err;
 }
@@ -88,7 +88,7 @@ static void explain_failure(const struct explaining *e, const char *name, struct
     rules_choose_all(&choice);
     bool has_rules = rules_choose(name, &choice);
     if (!has_rules && !names_bug(name)) {
-        (void)symptoms_explain(slice_str(name), NULL, e->json, out);
+        (void)symptoms_explain(slice_str(name), NULL, e->json, out, cmd_messages());
     } else if (e->json && has_rules) {
         rules_write_json(&choice, out);
     } else if (e->json) {
@@ -99,7 +99,7 @@ static void explain_failure(const struct explaining *e, const char *name, struct
         }
         write_bugs_text(name, out);
         if (strpbrk(name, "/-") == NULL) { /* plain words may also be those of a message */
-            (void)symptoms_explain(slice_str(name), NULL, false, out);
+            (void)symptoms_explain(slice_str(name), NULL, false, out, cmd_messages());
         }
     }
 }

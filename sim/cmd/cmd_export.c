@@ -1,26 +1,26 @@
 /* `quorate scenario show NAME` prints a shipped scenario or that of a stored run, and `quorate
  * scenario export DIR` writes all shipped ones. */
 #include "base/text.h"
+#include "build.h"
 #include "campaign/campaign.h"
 #include "candidates.h"
 #include "cmd.h"
 #include "command.h"
-#include "installed.h"
-#include "output_files.h"
-#include "saved_run.h"
+#include "inputs/installed.h"
+#include "replay/saved_run.h"
 #include "shipped/shipped.h"
 
 static bool read_shipped(const char *name, struct buf *text)
 {
     struct buf path = {.mem = text->mem};
-    return installed_find_file(name, &path) == 0 &&
-           cmd_read_text(buf_cstr(&path), SCENARIO_BYTES_MAX, text) == 0;
+    return installed_find_file(name, &path, cmd_messages()) == 0 &&
+           user_file_read_text(buf_cstr(&path), SCENARIO_BYTES_MAX, text, cmd_messages()) == 0;
 }
 
 static bool read_stored(const char *db, const char *id, struct buf *text)
 {
     struct saved_run kept;
-    bool found = saved_run_open(db, id, text->mem, &kept) == 0;
+    bool found = saved_run_open(db, id, text->mem, &kept, BUILD_ID, cmd_messages()) == 0;
     if (found) {
         buf_add_slice(text, kept.run.text);
     }
@@ -51,7 +51,7 @@ static int copy_directory(const char *from, const char *to, struct mem *mem, siz
         cmd_say(stderr, "quorate: cannot read the directory %s\n", from);
         return ERR_IO;
     }
-    int err = cmd_make_directory(to, mem);
+    int err = user_file_make_directory(to, mem, cmd_messages());
     for (size_t i = 0; i < list.names.count && err == 0; i++) {
         const char *name = list.names.items[i];
         const char *source = text_printf(mem, "%s/%s", from, name);
@@ -60,8 +60,8 @@ static int copy_directory(const char *from, const char *to, struct mem *mem, siz
             err = copy_directory(source, below, mem, files);
         } else if (campaign_yaml_ending(name) > 0 || strcmp(name, CAMPAIGN_INCLUDE) == 0) {
             struct buf text = {.mem = mem};
-            err = cmd_read_file(source, SCENARIO_BYTES_MAX, &text);
-            err = err != 0 ? err : cmd_write_output(below, OUTFILE_NEW, &text);
+            err = user_file_read(source, SCENARIO_BYTES_MAX, &text, cmd_messages());
+            err = err != 0 ? err : user_file_write(below, OUTFILE_NEW, &text, cmd_messages());
             *files += campaign_yaml_ending(name) > 0;
         }
     }

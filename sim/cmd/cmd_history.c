@@ -16,9 +16,8 @@
 #include "base/text.h"
 #include "clients/clients.h"
 #include "history/recorded.h"
-#include "history_picture.h"
-#include "input_run.h"
-#include "output_files.h"
+#include "pages/history_picture.h"
+#include "replay/input_run.h"
 
 #define HISTORY_BYTES_MAX ((size_t)1 << 28) /* of all files together */
 
@@ -47,7 +46,7 @@ static int read_file(struct checking *c, const char *path, const char *name)
     buf_init(&file, c->r.mem);
     buf_init(&text, c->r.mem);
     buf_init(&mistake, c->r.mem);
-    if (cmd_read_file(path, HISTORY_BYTES_MAX - c->bytes, &file) != 0) {
+    if (user_file_read(path, HISTORY_BYTES_MAX - c->bytes, &file, cmd_messages()) != 0) {
         return ERR_IO;
     }
     c->bytes += file.len;
@@ -216,7 +215,7 @@ static int tell(struct checking *c)
     if (c->r.values != NULL && !c->r.of_jepsen) {
         cmd_warn("--values is ignored: it is for Jepsen's registers");
     }
-    cmd_warn_lines(&c->r.warnings);
+    messages_warn_lines(cmd_messages(), &c->r.warnings);
     if (c->json) {
         tell_json(c, &out);
         buf_add_str(&out, "\n");
@@ -249,7 +248,7 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&c.r.reason, c.r.mem);
     buf_init(&c.r.warnings, c.r.mem);
     buf_init(&c.methods, c.r.mem);
-    if (cmd_check_output(c.svg, OUTFILE_CALLS_PICTURE, c.r.mem) != 0) {
+    if (user_file_check(c.svg, OUTFILE_CALLS_PICTURE, c.r.mem, cmd_messages()) != 0) {
         mem_pool_free(pool);
         return EXIT_INVALID;
     }
@@ -265,7 +264,7 @@ static int run(const struct command *command, int count, char **words)
         outfile_remove(c.svg, OUTFILE_CALLS_PICTURE, c.r.mem); /* this history may get no chart */
     }
     if (code == EXIT_UNSAFE && c.svg != NULL &&
-        history_picture_write(&c.r, &c.calls, c.path, c.svg) != 0) {
+        history_picture_write(&c.r, &c.calls, c.path, c.svg, cmd_messages()) != 0) {
         code = EXIT_INVALID;
     }
     mem_pool_free(pool);

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "inputs/platforms.h"
 #include "plan/plan.h"
-#include "platforms.h"
 
 #define INPUT_BYTES_MAX (UINT64_C(1) << 20)
 #define PROGRESS_RUNS   100
@@ -30,12 +30,12 @@ struct planning {
     bool scenario;
 };
 
-static int take_from(void *into, const char *value)
+static int take_from(void *into, const char *value, struct messages *messages)
 {
     struct planning *p = into;
     buf_add_str(&p->from, p->from_given ? "\n" : "");
     p->from_given = true;
-    return cmd_read_text(value, INPUT_BYTES_MAX, &p->from) == 0 ? 0 : ERR_USAGE;
+    return user_file_read_text(value, INPUT_BYTES_MAX, &p->from, messages) == 0 ? 0 : ERR_USAGE;
 }
 
 static void on_progress(const struct plan *plan)
@@ -60,7 +60,7 @@ static int read_members(const struct planning *p, struct plan *plan, struct buf 
 
 static int choose_server(struct planning *p, struct plan *plan, struct buf *why)
 {
-    if (platforms_open(&p->platforms, 1, plan->mem) != 0 ||
+    if (platforms_open(&p->platforms, 1, plan->mem, cmd_messages()) != 0 ||
         (p->version != NULL && plan_take_version(plan, p->version, why) != 0) ||
         plan_take_target(plan, p->platforms.targets[0], why) != 0) {
         return ERR_USAGE;
@@ -86,7 +86,7 @@ static int read_all(const struct planning *p, struct plan *plan, int count, char
         err = plan_take_wish(plan, words[i], why);
     }
     plan_warn_of_loopback(plan);
-    cmd_warn_lines(&plan->warnings);
+    messages_warn_lines(cmd_messages(), &plan->warnings);
     return err;
 }
 

@@ -12,9 +12,11 @@
 #define MIB           (UINT64_C(1) << 20)
 #define DEFAULT_BYTES (50 * MIB)
 
-static int take_size(void *into, const char *value)
+static int take_size(void *into, const char *value, struct messages *messages)
 {
-    return cmd_parse_size(value, into) ? 0 : option_refuse("--size", "a size like 50MiB", value);
+    return cmd_parse_size(value, into)
+               ? 0
+               : option_refuse("--size", "a size like 50MiB", value, messages);
 }
 
 static void tell(const char *path, uint64_t limit_bytes, const struct resultdb_pruned *pruned)

@@ -8,8 +8,8 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "build.h"
-#include "input_run.h"
-#include "output_files.h"
+#include "common_options.h"
+#include "replay/input_run.h"
 #include "scenario/printed_command.h"
 
 #define REAL_RUNS 3 /* of the file on real processes, where each run has another timing */
@@ -131,7 +131,7 @@ static int record(struct recording *r)
     bool same = alike > 0;
     was.steps = again.steps;
     was.ops = r->subject.stored ? again.ops : was.ops;
-    if (r->out != NULL && cmd_write_output(r->out, OUTFILE_ANY, &text) != 0) {
+    if (r->out != NULL && user_file_write(r->out, OUTFILE_ANY, &text, cmd_messages()) != 0) {
         return EXIT_INVALID;
     }
     if (r->out == NULL) {
@@ -156,8 +156,9 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
     r.mem = mem_pool_mem(pool);
-    if (input_run_open(&r.subject, named > 0 ? words[0] : NULL, r.mem) == 0 &&
-        cmd_check_output(r.out, OUTFILE_ANY, r.mem) == 0) {
+    if (input_run_open(&r.subject, named > 0 ? words[0] : NULL, r.mem, BUILD_ID, cmd_output(),
+                       cmd_messages()) == 0 &&
+        user_file_check(r.out, OUTFILE_ANY, r.mem, cmd_messages()) == 0) {
         code = record(&r);
     }
     input_run_close(&r.subject);

@@ -1,9 +1,11 @@
 /* `quorate report --db FILE [RUN] -o DIR`: writes the figure of a run, the gnuplot script that
  * draws it, and a page about the run. */
+#include "build.h"
 #include "cmd.h"
 #include "command.h"
-#include "issue_text.h"
-#include "report_pages.h"
+#include "common_options.h"
+#include "pages/report_pages.h"
+#include "replay/issue_text.h"
 
 struct reporting {
     const char *db;
@@ -32,12 +34,14 @@ static int run(const struct command *command, int count, char **words)
         return EXIT_INVALID;
     }
     if (!c.markdown) {
-        const int err = c.campaign ? report_pages_of_campaign(c.db, c.dir, stdout)
-                                   : report_pages_of_run(c.db, c.run, c.dir);
+        const int err = c.campaign
+                            ? report_pages_of_campaign(c.db, c.dir, cmd_output(), cmd_messages())
+                            : report_pages_of_run(c.db, c.run, c.dir, cmd_output(), cmd_messages());
         return err == 0 ? EXIT_PASS : EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(2) << 30, -1);
-    const int code = issue_text_print(c.db, c.run, &c.platforms, mem_pool_mem(pool));
+    const int code = issue_text_print(c.db, c.run, &c.platforms, mem_pool_mem(pool), BUILD_ID,
+                                      cmd_output(), cmd_messages());
     mem_pool_free(pool);
     return code;
 }

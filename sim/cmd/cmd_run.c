@@ -13,19 +13,19 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "build.h"
-#include "disagreements.h"
-#include "input_run.h"
-#include "installed.h"
+#include "common_options.h"
+#include "comparison/disagreements.h"
+#include "inputs/installed.h"
 #include "journal/journal.h"
 #include "known_option.h"
 #include "manifest/chart.h"
-#include "output_files.h"
 #include "progress.h"
+#include "replay/input_run.h"
+#include "replay/trace_printer.h"
+#include "replay/twice.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
 #include "scenario/needs.h"
-#include "trace_printer.h"
-#include "twice.h"
 
 #define FAILURES   "quorate-failures"
 #define COLUMNS    100
@@ -73,7 +73,7 @@ static void console_say(const char *text)
 
 static int console_save(const char *path, const struct buf *text)
 {
-    return cmd_write_output(path, OUTFILE_ANY, text);
+    return user_file_write(path, OUTFILE_ANY, text, cmd_messages());
 }
 
 static const struct run_console console = {STDIN_FILENO, BUILD_ID, console_say, console_save};
@@ -123,7 +123,7 @@ static int run_with_db(struct running *c, const char *path, struct run **out)
     struct buf why;
     buf_init(&why, c->mem);
     struct buf scratch = {.mem = c->mem};
-    struct line_printer print = {.sink = {line_print}, .scratch = &scratch};
+    struct line_printer print = {.sink = {line_print}, .scratch = &scratch, .output = cmd_output()};
     options.sink = c->trace && !c->keeping ? &print.sink : NULL;
     int err = run_into(c->s, &options, BUILD_ID, "", path, NULL, out, &why);
     run_meter_end(&c->meter);
@@ -136,7 +136,7 @@ static int run_with_db(struct running *c, const char *path, struct run **out)
 static int run_plain(struct running *c, struct run **out)
 {
     struct buf scratch;
-    struct line_printer print = {.sink = {line_print}, .scratch = &scratch};
+    struct line_printer print = {.sink = {line_print}, .scratch = &scratch, .output = cmd_output()};
     buf_init(&scratch, c->mem);
     struct run_options options = options_of(c);
     options.sink = c->trace ? &print.sink : NULL;
@@ -156,7 +156,7 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
     struct run *again = NULL;
     const char *path =
         text_printf(c->mem, FAILURES "/%s-%llu.db", c->s->name, (unsigned long long)c->seed);
-    if (cmd_make_directory(FAILURES, c->mem) != 0) {
+    if (user_file_make_directory(FAILURES, c->mem, cmd_messages()) != 0) {
         return;
     }
     if (run_has_processes(
@@ -278,7 +278,7 @@ static int run_scenario(struct running *c)
     struct run_summary sum = run_summary(run);
     int code = verdict_exit(sum.verdict);
     if (c->part.asked) {
-        twice_answer(sum.trace_hash, sum.events, sum.fingerprint);
+        twice_answer(sum.trace_hash, sum.events, sum.fingerprint, cmd_output());
         run_free(run);
         return EXIT_PASS;
     }
@@ -331,42 +331,42 @@ static int run_scenario(struct running *c)
     return code;
 }
 
-static int take_seed(void *into, const char *value)
+static int take_seed(void *into, const char *value, struct messages *messages)
 {
     struct running *c = into;
     c->seeded = true;
     if (slice_to_u64(slice_str(value), &c->seed) != 0) {
-        cmd_say(stderr, "quorate: --seed must be a number, not \"%s\"\n", value);
+        messages_error(messages, "--seed must be a number, not \"%s\"", value);
         return ERR_USAGE;
     }
     return 0;
 }
 
-static int take_keep(void *into, const char *value)
+static int take_keep(void *into, const char *value, struct messages *messages)
 {
     struct running *c = into;
     if (!cmd_parse_size(value, &c->keep_bytes)) {
-        cmd_say(
-            stderr,
-            "quorate: --keep-bytes must be a size, for instance 64MiB (0: no limit), not \"%s\"\n",
-            value);
+        messages_error(messages,
+                       "--keep-bytes must be a size, for instance 64MiB (0: no limit), not \"%s\"",
+                       value);
         return ERR_USAGE;
     }
     return 0;
 }
 
-static int take_until(void *into, const char *value)
+static int take_until(void *into, const char *value, struct messages *messages)
 {
     struct running *c = into;
     if (duration_parse(slice_str(value), &c->until_ns) != 0 || c->until_ns <= 0) {
-        cmd_say(stderr, "quorate: --until must be a time with its unit, for instance 5s\n");
+        messages_error(messages, "--until must be a time with its unit, for instance 5s");
         return ERR_USAGE;
     }
     return 0;
 }
 
-static int take_answer(void *into, const char *value)
+static int take_answer(void *into, const char *value, struct messages *messages)
 {
+    (void)messages;
     return twice_take(&((struct running *)into)->part, value);
 }
 
@@ -441,12 +441,13 @@ static int run_cases(struct running *c, struct scenario *first)
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
         bool chosen = c->only == NULL || input_run_is_case(s, c->only);
-        if (chosen && !platforms_accept(&c->platforms, s, c->mem)) {
+        if (chosen && !platforms_accept(&c->platforms, s, c->mem, cmd_messages())) {
             return EXIT_INVALID;
         }
         struct buf why = {.mem = c->mem};
-        if (chosen && cmd_tell_error(run_check_files(s, c->platforms.targets[0], c->files, &why),
-                                     &why) != 0) {
+        if (chosen && messages_report(cmd_messages(),
+                                      run_check_files(s, c->platforms.targets[0], c->files, &why),
+                                      &why) != 0) {
             return EXIT_UNDECIDED;
         }
         if (chosen && !has_warned) {
@@ -455,7 +456,7 @@ static int run_cases(struct running *c, struct scenario *first)
         used |= app_options_used(&c->platforms.given.apps, s);
         count++;
     }
-    app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT32_MAX : used);
+    app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT32_MAX : used, cmd_messages());
     c->folds = count > CASES_TOLD && c->platforms.given.on == NULL && c->only == NULL &&
                !c->story && !c->trace && !c->json;
     c->several = count > 1 && c->only == NULL && !c->json && !c->trace;
@@ -471,7 +472,7 @@ static int run_cases(struct running *c, struct scenario *first)
         worst = worse(worst, run_platforms(c));
     }
     if (!found) {
-        input_run_refuse_case(first, c->path, c->only);
+        input_run_refuse_case(first, c->path, c->only, cmd_messages());
         return EXIT_INVALID;
     }
     if (c->cases > c->platforms.count && !c->json && !c->trace) {
@@ -483,7 +484,8 @@ static int run_cases(struct running *c, struct scenario *first)
 static int open_platforms(struct running *c)
 {
     c->platforms.is_quiet = c->part.asked;
-    int err = platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem);
+    int err =
+        platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem, cmd_messages());
     for (size_t i = 0; i < c->platforms.count && err == 0; i++) {
         bool real = !target_can(c->platforms.targets[i], HAS_VIRTUAL_TIME);
         if (!real && c->interactive) {
@@ -526,11 +528,11 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&found, c.mem);
     buf_init(&text, c.mem);
     buf_init(&mistakes, c.mem);
-    if (open_platforms(&c) != 0 || installed_find_file(c.path, &found) != 0) {
+    if (open_platforms(&c) != 0 || installed_find_file(c.path, &found, cmd_messages()) != 0) {
         goto out;
     }
     c.path = buf_cstr(&found);
-    if (cmd_read_file(c.path, SCENARIO_BYTES_MAX, &text) != 0) {
+    if (user_file_read(c.path, SCENARIO_BYTES_MAX, &text, cmd_messages()) != 0) {
         goto out;
     }
     if (scenario_parse(buf_slice(&text), c.path, &cases, &mistakes, &wrong) == 0 &&

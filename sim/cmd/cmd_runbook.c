@@ -1,13 +1,18 @@
 /* `quorate runbook -- COMMAND`: its options, and the table as text or JSON. */
+#include "build.h"
+#include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
-#include "runbook_command.h"
-#include "runbook_states.h"
+#include "common_options.h"
+#include "known_option.h"
+#include "runbook/runbook_command.h"
+#include "runbook/runbook_states.h"
 
-static int take_seed(void *into, const char *value)
+static int take_seed(void *into, const char *value, struct messages *messages)
 {
-    return slice_to_u64(slice_str(value), into) == 0 ? 0
-                                                     : option_refuse("--seed", "a number", value);
+    return slice_to_u64(slice_str(value), into) == 0
+               ? 0
+               : option_refuse("--seed", "a number", value, messages);
 }
 
 static int tell(const struct runbook_command *c)
@@ -28,8 +33,9 @@ static int run(const struct command *command, int count, char **words)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct runbook_command c;
-    (void)command;
-    const int named = runbook_command_parse(&c, count, words, mem_pool_mem(pool));
+    runbook_command_init(&c, BUILD_ID, mem_pool_mem(pool), cmd_messages());
+    c.meter = progress_meter_new(0, 0, c.mem);
+    const int named = app_options_parse(command, &c, &c.platforms.given.apps, count, words);
     int err = named >= 0 ? runbook_command_open(&c) : ERR_USAGE;
     err = err == 0 ? runbook_command_load(&c, named > 0 ? words[0] : NULL) : err;
     err = err == 0 ? runbook_command_run(&c) : err;

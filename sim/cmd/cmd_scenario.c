@@ -9,9 +9,10 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "command_warnings.h"
-#include "installed.h"
+#include "inputs/command_warnings.h"
+#include "inputs/installed.h"
 #include "runner/runner.h"
+#include "scenario_list.h"
 
 static int check(const char *name)
 {
@@ -25,11 +26,11 @@ static int check(const char *name)
     buf_init(&found, mem_pool_mem(pool));
     buf_init(&text, mem_pool_mem(pool));
     buf_init(&mistakes, mem_pool_mem(pool));
-    if (installed_find_file(name, &found) != 0) {
+    if (installed_find_file(name, &found, cmd_messages()) != 0) {
         goto out;
     }
     const char *path = buf_cstr(&found);
-    if (cmd_read_file(path, SCENARIO_BYTES_MAX, &text) != 0) {
+    if (user_file_read(path, SCENARIO_BYTES_MAX, &text, cmd_messages()) != 0) {
         goto out;
     }
     int err = scenario_parse(buf_slice(&text), path, &s, &mistakes, &count);
@@ -42,7 +43,7 @@ static int check(const char *name)
         goto out;
     }
     command_warnings(s, &mistakes);
-    cmd_warn_lines(&mistakes);
+    messages_warn_lines(cmd_messages(), &mistakes);
     cmd_say(stdout, "%s: ok: %s, %zu member%s, %zu step%s\n", path, s->name, s->member_count,
             text_plural(s->member_count), s->step_count, text_plural(s->step_count));
     code = EXIT_PASS;
@@ -73,7 +74,7 @@ static int run_list(const struct command *command, int count, char **words)
     struct listing l = {0};
     int folders = command_parse(command, &l, count, words);
     return folders < 0 ? EXIT_INVALID
-                       : installed_list(folders > 0 ? words[0] : NULL, l.all, l.json);
+                       : scenario_list_print(folders > 0 ? words[0] : NULL, l.all, l.json);
 }
 
 static int run_schema(const struct command *command, int count, char **words)

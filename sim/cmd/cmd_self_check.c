@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "build.h"
 #include "progress.h"
-#include "self_checks.h"
+#include "self_check/self_checks.h"
 #include "simulated/inspection.h"
 
 #define COLUMNS       100
@@ -209,7 +209,7 @@ static int run(const struct command *command, int count, char **words)
         return EXIT_INVALID;
     }
     if (strcmp(c.on, "sim:etcd") != 0 && !slice_starts_with(slice_str(c.on), "sim:etcd=")) {
-        (void)option_refuse("--on", "sim:etcd or sim:etcd=PATH", c.on);
+        (void)option_refuse("--on", "sim:etcd or sim:etcd=PATH", c.on, cmd_messages());
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);

@@ -12,11 +12,12 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "build.h"
-#include "input_run.h"
-#include "output_files.h"
+#include "campaign/cpu_count.h"
+#include "common_options.h"
+#include "replay/input_run.h"
 #include "scenario/printed_command.h"
 #include "shrink/shrink.h"
-#include "suite_entry.h"
+#include "suite/suite_entry.h"
 
 #define SEEDS_MAX           100
 #define UNMEASURED_SEEDS    20 /* of a regression test whose failure rate is not known */
@@ -254,7 +255,8 @@ static int shrink(struct shrinker *s)
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         return err == ERR_NOT_FOUND ? EXIT_UNDECIDED : EXIT_UNMET;
     }
-    if (s->out != NULL && cmd_write_output(s->out, OUTFILE_ANY, &s->shrink.text) != 0) {
+    if (s->out != NULL &&
+        user_file_write(s->out, OUTFILE_ANY, &s->shrink.text, cmd_messages()) != 0) {
         return EXIT_INVALID;
     }
     if (s->json) {
@@ -270,7 +272,7 @@ static int shrink(struct shrinker *s)
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct shrinker s = {.seeds = 4, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
+    struct shrinker s = {.seeds = 4, .jobs = cpu_count_usable(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
     int named = app_options_parse(command, &s, &s.subject.platforms.given.apps, count, words);
     if (named < 0) {
@@ -278,8 +280,9 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     s.shrink.mem = mem_pool_mem(pool);
-    if (input_run_open(&s.subject, named > 0 ? words[0] : NULL, s.shrink.mem) == 0 &&
-        cmd_check_output(s.out, OUTFILE_ANY, s.shrink.mem) == 0) {
+    if (input_run_open(&s.subject, named > 0 ? words[0] : NULL, s.shrink.mem, BUILD_ID,
+                       cmd_output(), cmd_messages()) == 0 &&
+        user_file_check(s.out, OUTFILE_ANY, s.shrink.mem, cmd_messages()) == 0) {
         code = shrink(&s);
     }
     input_run_close(&s.subject);

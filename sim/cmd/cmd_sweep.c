@@ -9,9 +9,9 @@
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
-#include "input_run.h"
+#include "common_options.h"
 #include "journal/journal.h"
-#include "output_files.h"
+#include "replay/input_run.h"
 #include "runner/failpoints.h"
 #include "runner/moments.h"
 
@@ -250,7 +250,8 @@ static int sweep(struct sweep *w)
     }
     struct buf text = with_crash(w, "\"${call}\"");
     buf_printf(&text, "vary: {call: 1..%llu}\n", calls);
-    return cmd_write_output(w->out, OUTFILE_ANY, &text) == 0 ? play(w) : EXIT_INVALID;
+    return user_file_write(w->out, OUTFILE_ANY, &text, cmd_messages()) == 0 ? play(w)
+                                                                            : EXIT_INVALID;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -262,8 +263,11 @@ static int run(const struct command *command, int count, char **words)
                       .mem = mem,
                       .recording = {.mem = mem}};
     int named = app_options_parse(command, &w, &w.subject.platforms.given.apps, count, words);
-    bool opened = named >= 0 && input_run_open(&w.subject, named > 0 ? words[0] : NULL, mem) == 0;
-    int code = opened && cmd_check_output(w.out, OUTFILE_ANY, mem) == 0 ? sweep(&w) : EXIT_INVALID;
+    bool opened = named >= 0 && input_run_open(&w.subject, named > 0 ? words[0] : NULL, mem,
+                                               BUILD_ID, cmd_output(), cmd_messages()) == 0;
+    int code = opened && user_file_check(w.out, OUTFILE_ANY, mem, cmd_messages()) == 0
+                   ? sweep(&w)
+                   : EXIT_INVALID;
     input_run_close(&w.subject);
     mem_pool_free(pool);
     return code;

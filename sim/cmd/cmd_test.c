@@ -1,64 +1,17 @@
-/* `quorate test [NAME...]`: finds a project's quorate.yaml, and runs the selected tests. */
+/* `quorate test [NAME...]`: its options and what it prints. sim/tools/suite runs the tests. */
 #define _DEFAULT_SOURCE
 #include <limits.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "base/each.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "campaign_line.h"
 #include "candidates.h"
 #include "cmd.h"
-#include "scenario/diagnostics.h"
-#include "suite.h"
-
-/* Returns the file of the nearest directory that has one, or NULL. The file names programs to
- * execute, so the search ends at the top of a checkout, and takes no file of another user from
- * above the working directory. */
-static const char *find_file(struct mem *mem)
-{
-    struct buf path = {.mem = mem};
-    struct stat here;
-    struct stat about;
-    if (lstat(CAMPAIGN_SUITE_FILE, &about) == 0 || stat(".", &here) != 0) {
-        return CAMPAIGN_SUITE_FILE;
-    }
-    for (size_t up = 0; up < PATH_MAX / 2; up += strlen("../")) {
-        path.len = up;
-        buf_add_str(&path, ".git");
-        if (access(buf_cstr(&path), F_OK) == 0) {
-            return NULL;
-        }
-        path.len = up;
-        buf_add_str(&path, "../" CAMPAIGN_SUITE_FILE);
-        if (lstat(buf_cstr(&path), &about) == 0) {
-            return about.st_uid == here.st_uid ? buf_cstr(&path) : NULL;
-        }
-    }
-    return NULL;
-}
-
-/* Returns an error after a message if there is no file. Errors in it are added to suite->errors. */
-static int read_file(struct suite *suite)
-{
-    struct suite_file *file = &suite->file;
-    struct buf text = {.mem = suite->mem};
-    file->path = file->path != NULL ? file->path : find_file(suite->mem);
-    if (file->path == NULL) {
-        cmd_say(stderr, "quorate: there is no " CAMPAIGN_SUITE_FILE
-                        " here or above; give its path with --file, or write one:\n"
-                        "  on: sim:etcd\n"
-                        "  tests:\n"
-                        "    failover: {scenarios: [leader-crash], seeds: 1..5}\n");
-        return ERR_NOT_FOUND;
-    }
-    const int err = cmd_read_file(file->path, SCENARIO_BYTES_MAX, &text);
-    file->text = slice_of(buf_cstr(&text), text.len);
-    if (err == 0 && suite_file_parse(file, &suite->errors) != 0) {
-        file->entries.count = 0;
-    }
-    return err;
-}
+#include "common_options.h"
+#include "suite/suite.h"
 
 static void make_absolute(const char **path, struct mem *mem)
 {
@@ -89,53 +42,6 @@ static int enter_project(struct suite *suite)
     return err;
 }
 
-/* Shards may run at the same time in one directory. */
-static const char *default_directory(const struct suite *suite)
-{
-    const struct campaign_options *options = &suite->line.options;
-    struct buf dir = {.mem = suite->mem};
-    buf_add_str(&dir, CAMPAIGN_SUITE_RESULTS);
-    if (options->shards > 1) {
-        buf_printf(&dir, "/shard-%llu-of-%llu", (unsigned long long)options->shard,
-                   (unsigned long long)options->shards);
-    }
-    return buf_cstr(&dir);
-}
-
-static void select_tests(struct suite *suite, const char *const *wanted, size_t count)
-{
-    const struct buf empty = {.mem = suite->mem};
-    ARRAY(const char *) names = {0};
-    ARRAY_EACH (entry, suite->file.entries) {
-        *ARRAY_PUSH(suite->mem, names) = entry->name;
-        if (count == 0 || text_is_among(entry->name, wanted, count)) {
-            struct suite_test *test = ARRAY_PUSH(suite->mem, suite->tests);
-            *test = (struct suite_test){.entry = entry,
-                                        .verdict = VERDICT_UNFINISHED,
-                                        .summary = empty,
-                                        .details = empty,
-                                        .junit = empty,
-                                        .json = empty};
-            buf_add_str(&test->summary,
-                        "the suite was killed, could not begin, or is still running");
-        } else {
-            *ARRAY_PUSH(suite->mem, suite->unselected) = entry->name;
-        }
-    }
-    for (size_t i = 0; i < count && names.count > 0; i++) {
-        if (text_is_among(wanted[i], names.items, names.count)) {
-            continue;
-        }
-        const char *similar = diagnostic_suggest(wanted[i], names.items, names.count);
-        buf_printf(&suite->errors, "%s has no test \"%s\"; ", suite->file.path, wanted[i]);
-        if (similar != NULL) {
-            buf_printf(&suite->errors, "did you mean %s?\n", similar);
-        } else {
-            buf_add_str(&suite->errors, "--list shows the names\n");
-        }
-    }
-}
-
 static void list_tests(const struct suite *suite)
 {
     struct buf out = {.mem = suite->mem};
@@ -157,18 +63,9 @@ static void list_tests(const struct suite *suite)
 
 static int test(struct suite *suite)
 {
-    const bool is_parsed = suite->errors.len == 0;
-    suite->keeps_results = suite->line.options.db != NULL;
-    suite->has_default_dir = suite->dir == NULL;
-    suite->dir = suite->has_default_dir ? default_directory(suite) : suite->dir;
-    if (!suite->lists && suite_begin_outputs(suite) != 0) {
+    struct buf summary = {.mem = suite->mem};
+    if (suite_open(suite) != 0) {
         return EXIT_INVALID;
-    }
-    for (size_t i = 0; i < suite->tests.count && is_parsed; i++) {
-        suite_open_test(suite, &suite->tests.items[i]);
-    }
-    if (suite->errors.len == 0) {
-        suite_check_applications(suite);
     }
     if (suite->errors.len > 0) {
         cmd_show(stderr, &suite->errors);
@@ -179,36 +76,65 @@ static int test(struct suite *suite)
     } else {
         suite_run(suite);
     }
-    return suite->lists ? EXIT_INVALID : suite_end_outputs(suite);
+    if (suite->lists) {
+        return EXIT_INVALID;
+    }
+    suite_conclude(suite);
+    print_annotations(&suite->reports, &suite->annotations, suite->json);
+    const int code = suite_end_outputs(suite, &summary);
+    if (suite->json) {
+        cmd_json(&summary);
+    } else {
+        cmd_show(stdout, &summary);
+    }
+    return code;
+}
+
+static void print_result(const struct suite *suite, const struct suite_test *test)
+{
+    FILE *to = suite->json ? stderr : stdout;
+    struct buf line = {.mem = suite->mem};
+    suite_write_line(suite, test, &line);
+    cmd_say(to, "%s", buf_cstr(&line));
+    (void)fflush(to);
+}
+
+static struct suite new_suite(struct mem *mem)
+{
+    return (struct suite){.line = campaign_line_default(),
+                          .mem = mem,
+                          .messages = cmd_messages(),
+                          .campaign_meter = progress_meter_new(0, MIN_NS, mem),
+                          .runbook_meter = progress_meter_new(0, 0, mem),
+                          .on_result = print_result,
+                          .file.tables = {command_options(&command_campaign),
+                                          command_options(&command_runbook),
+                                          command_options(&command_test)},
+                          .errors.mem = mem,
+                          .annotations = {.github.mem = mem, .gitlab.mem = mem}};
 }
 
 static int run(const struct command *command, int count, char **words)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_C(8) << 30, -1);
-    struct mem *mem = mem_pool_mem(pool);
-    struct suite suite = {.line = campaign_line_default(),
-                          .mem = mem,
-                          .errors.mem = mem,
-                          .annotations = {.github.mem = mem, .gitlab.mem = mem}};
+    struct suite suite = new_suite(mem_pool_mem(pool));
     int code = EXIT_INVALID;
     const int named = command_parse(command, &suite, count, words);
     ci_reports_choose(&suite.reports);
-    if (named >= 0 && read_file(&suite) == 0 && enter_project(&suite) == 0) {
-        select_tests(&suite, (const char *const *)words, (size_t)named);
+    if (named >= 0 && suite_read(&suite) == 0 && enter_project(&suite) == 0) {
+        suite_select(&suite, (const char *const *)words, (size_t)named);
         code = test(&suite);
     }
-    for (size_t i = 0; i < suite.tests.count; i++) {
-        suite_close_test(&suite.tests.items[i]);
-    }
+    suite_close(&suite);
     mem_pool_free(pool);
     return code;
 }
 
 static void complete_names(struct candidates *c)
 {
-    struct suite suite = {.mem = c->lines.mem, .errors.mem = c->lines.mem};
-    suite.file.path = find_file(suite.mem);
-    if (suite.file.path != NULL && read_file(&suite) == 0) {
+    struct suite suite = new_suite(c->lines.mem);
+    suite.file.path = suite_find_file(suite.mem);
+    if (suite.file.path != NULL && suite_read(&suite) == 0) {
         ARRAY_EACH (entry, suite.file.entries) {
             candidates_add(c, entry->name, NULL);
         }

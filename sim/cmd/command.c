@@ -3,42 +3,10 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/duration.h"
 #include "base/each.h"
-#include "base/fmt.h"
 #include "base/text.h"
 #include "cmd.h"
-#include "input_options.h"
-
-#define VERDICT_EXITS(X)                                                                \
-    X(EXIT_PASS, "pass or stopped", "every check passed")                               \
-    X(EXIT_UNSAFE, "unsafe", "a safety rule was violated")                              \
-    X(EXIT_INVALID, "invalid", "an error in the command or the scenario")               \
-    X(EXIT_STALLED, "stalled", "the cluster made no progress when it should have")      \
-    X(EXIT_NONDETERMINISTIC, "nondeterministic", "two runs of one seed differ")         \
-    X(EXIT_ABORTED, "aborted", "a member failed an assertion, or exited with an error") \
-    X(EXIT_UNDECIDED, "undecided",                                                      \
-      "the run was inconclusive, for instance because too little happened")             \
-    X(EXIT_UNMET, "unmet",                                                              \
-      "one of the scenario's expectations failed, without a safety violation")          \
-    X(EXIT_UNFINISHED, "unfinished",                                                    \
-      "a run reached --max-events or --wait, or a signal stopped the campaign")
-
-#define WITH_NAMES(code, names, meaning)    {(code), names ": " meaning},
-#define WITHOUT_NAMES(code, names, meaning) {(code), (meaning)},
-
-const struct exit_code exits_of_verdicts[] = {VERDICT_EXITS(WITH_NAMES){0, NULL}};
-
-const char *verdict_exit_meaning(int code)
-{
-    static const struct exit_code meanings[] = {VERDICT_EXITS(WITHOUT_NAMES){0, NULL}};
-    for (const struct exit_code *e = meanings; e->text != NULL; e++) {
-        if (e->code == code) {
-            return e->text;
-        }
-    }
-    return "";
-}
+#include "inputs/input_options.h"
 
 int command_named_by(const struct command *command, int count, char **words)
 {
@@ -97,60 +65,9 @@ const struct option *command_find_option(const struct command *command, const ch
     return NULL;
 }
 
-int option_refuse(const char *option, const char *wanted, const char *value)
-{
-    cmd_say(stderr, "quorate: %s must be %s, not \"%s\"\n", option, wanted, value);
-    return ERR_USAGE;
-}
-
-static int take_number(const struct option *o, const char *value, uint64_t *out)
-{
-    char wanted[64] = "a positive number";
-    if (slice_to_u64(slice_str(value), out) == 0 && *out >= 1 && *out <= o->max) {
-        return 0;
-    }
-    if (o->max < UINT64_MAX) {
-        fmt(wanted, sizeof(wanted), "a number from 1 to %llu", (unsigned long long)o->max);
-    }
-    return option_refuse(o->name, wanted, value);
-}
-
-static int take_time(const struct option *o, const char *value, int64_t *out_ns)
-{
-    bool valid = duration_parse(slice_str(value), out_ns) == 0 && *out_ns > 0;
-    return valid ? 0 : option_refuse(o->name, "a duration with a unit, such as 60s", value);
-}
-
-static int take(const struct option *o, void *into, const char *value)
-{
-    void *at = (char *)into + o->at;
-    if (o->input != NULL) {
-        return input_options_take(o->input, at, value, option_memory());
-    }
-    if (o->take != NULL) {
-        return o->take(at, value);
-    }
-    if (value == NULL) {
-        *(bool *)at = true;
-    } else if (o->max != 0) {
-        return take_number(o, value, at);
-    } else if (o->time) {
-        return take_time(o, value, at);
-    } else {
-        *(const char **)at = value;
-    }
-    return 0;
-}
-
-/* True if the row would collect values, but this command takes only the last argument. */
-static bool takes_last_only(const struct option *o)
-{
-    return o->is_input && !o->list;
-}
-
 /* Parses the option at words[*i], and advances *i to its value if that is the next word. */
 static int parse_option(const struct command *command, void *into, int *i, int count, char **words,
-                        const char **given)
+                        struct option_given *given)
 {
     const char *value = NULL;
     const struct option *o = command_find_option(command, words[*i], &value);
@@ -166,49 +83,33 @@ static int parse_option(const struct command *command, void *into, int *i, int c
     if (o->value != NULL && value == NULL && *i + 1 < count) {
         value = words[++*i];
     }
-    if (o->value != NULL && (value == NULL || *value == '\0')) {
-        cmd_say(stderr, "quorate: %s needs a value: %s %s\n", o->name, o->name, o->value);
-        return ERR_USAGE;
-    }
-    const char *before = given[o - command_options(command)];
-    if (before != NULL && value != NULL && !o->repeats) {
-        if (strcmp(before, value) == 0) {
-            return 0;
-        }
-        if (!o->list) {
-            cmd_warn("%s is given twice: \"%s\" is used, \"%s\" is ignored", o->name, value,
-                     before);
-        } else if (o->input == NULL) {
-            value = text_list_join((struct text_list){(const char *[]){before, value}, 2}, ",",
-                                   option_memory());
-        }
-    }
-    given[o - command_options(command)] = value != NULL ? value : "";
-    return takes_last_only(o) ? 0 : take(o, into, value);
+    return option_give(o, into, value, &given[o - command_options(command)], option_memory(),
+                       cmd_messages());
 }
 
 /* Returns the first required option that was not given; NULL if there is none. */
-static const struct option *missing(const struct command *command, const char *const *given)
+static const struct option *missing(const struct command *command, const struct option_given *given)
 {
     for (const struct option *o = command_options(command); o->name != NULL; o++) {
-        if (o->needed && given[o - command_options(command)] == NULL) {
+        if (o->needed && given[o - command_options(command)].value == NULL) {
             return o;
         }
     }
     return NULL;
 }
 
-static void warn_of_ignored(const struct command *command, const char *const *given)
+static void warn_of_ignored(const struct command *command, const struct option_given *given)
 {
     for (size_t i = 0; i < option_count(command); i++) {
-        if (given[i] == NULL || command_options(command)[i].ignored_with == NULL) {
+        if (given[i].value == NULL || command_options(command)[i].ignored_with == NULL) {
             continue;
         }
         for (struct slice rest = slice_str(command_options(command)[i].ignored_with);
              rest.len > 0;) {
             struct slice name = text_word(&rest);
             for (size_t k = 0; k < option_count(command); k++) {
-                if (given[k] != NULL && slice_eq_str(name, command_options(command)[k].name)) {
+                if (given[k].value != NULL &&
+                    slice_eq_str(name, command_options(command)[k].name)) {
                     cmd_warn("%s is ignored with %s", command_options(command)[i].name,
                              command_options(command)[k].name);
                 }
@@ -221,8 +122,9 @@ int command_parse(const struct command *command, void *into, int count, char **w
 {
     int operands = 0;
     const struct option *options = command_options(command);
-    /* the value of each option; NULL: not given */
-    const char **given = mem_zalloc(option_memory(), option_count(command) + 1, sizeof(*given));
+
+    struct option_given *given =
+        mem_zalloc(option_memory(), option_count(command) + 1, sizeof(*given));
     bool only_operands = false;
     for (int i = 0; i < count; i++) {
         if (!only_operands && strcmp(words[i], "--") == 0) {
@@ -234,8 +136,7 @@ int command_parse(const struct command *command, void *into, int count, char **w
         }
     }
     for (size_t i = 0; options[i].name != NULL; i++) {
-        if (given[i] != NULL && takes_last_only(&options[i]) &&
-            take(&options[i], into, given[i]) != 0) {
+        if (option_finish(&options[i], into, &given[i], option_memory(), cmd_messages()) != 0) {
             return ERR_USAGE;
         }
     }

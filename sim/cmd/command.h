@@ -10,48 +10,8 @@
 #include <stdio.h>
 
 #include "base/err.h"
-
-struct candidates;
-struct mem;
-struct run_input;
-
-struct option {
-    const char *name; /* name with dashes: "--seed", "-o" */
-    /* placeholder for the value in help texts, for instance "N"; NULL: the option has no value */
-    const char *value;
-    /* explanation in one sentence, without full stop; NULL: help texts omit the option, because it
-     * is internal */
-    const char *text;
-    bool needed;
-    /* What a repetition of the option means. With `list`, the values are joined by commas; with
-     * `repeats`, `take` gets each of them. Otherwise the last value counts, with a warning. */
-    bool list;
-    bool repeats;
-    /* options that leave this one without effect, separated by blanks; it then gets a warning */
-    const char *ignored_with;
-    /* Parses the value into what is at offset `at`. Returns 0, or ERR_USAGE after a message on
-     * stderr. If `take` is NULL, the value is stored there: as a `bool` if the option has no value,
-     * otherwise as a `const char *`. */
-    int (*take)(void *into, const char *value);
-    size_t at;    /* offset of the value in the struct that command_parse fills in */
-    uint64_t max; /* not 0: the value is a number from 1 to `max`, stored as a `uint64_t` */
-    bool time;    /* the value is a time with its unit, stored as an `int64_t` in ns */
-    /* What a shell completes as the value: the `choices`, separated by spaces, or what `complete`
-     * adds. If both are NULL, the placeholder decides (candidates.c). */
-    const char *choices;
-    void (*complete)(struct candidates *c);
-    /* For the inputs of a run, `at` is the offset of a struct run_inputs. A command declares groups
-     * of them with INPUT_OPTIONS, or one with its own help text with `is_input`. command_options
-     * sets `input` to the row. */
-    unsigned input_groups;
-    bool is_input;
-    const struct run_input *input;
-};
-
-struct exit_code {
-    int code;
-    const char *text;
-};
+#include "inputs/options.h"
+#include "messages/exit_codes.h"
 
 struct command {
     const char *name;    /* name of the command, one or two words, such as "wal dump" */
@@ -107,11 +67,6 @@ extern const struct command command_completion;
     "stop the run as unfinished after this many events (default: 50 million, plus one million " \
     "per minute of the scenario's `until`)"
 
-/* Exit codes of the commands that run scenarios: one for each verdict. */
-extern const struct exit_code exits_of_verdicts[];
-/* Returns the text of one of them without the names of its verdicts. */
-const char *verdict_exit_meaning(int code);
-
 /* Returns how many of the first words are the name of the command; 0 if they are not. */
 int command_named_by(const struct command *command, int count, char **words);
 /* Returns the options, with one for each input of a run. They end with one without a name. */
@@ -124,9 +79,6 @@ const struct option *command_find_option(const struct command *command, const ch
 /* Parses the options into *into, and moves the operands to the front of `words`. Words after `--`
  * are operands. Returns the number of operands, or ERR_USAGE after a message on stderr. */
 int command_parse(const struct command *command, void *into, int count, char **words) MUST_CHECK;
-
-/* Says what the value of an option has to be, and returns ERR_USAGE. */
-int option_refuse(const char *option, const char *wanted, const char *value);
 
 /* Prints "usage: quorate run SCENARIO [--seed N] ...", in lines of at most 80 columns. */
 void command_usage(const struct command *command, FILE *to);

@@ -1,68 +1,11 @@
 #define _GNU_SOURCE /* for vasprintf */
 #include "cmd.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "base/encoding.h"
 #include "base/text.h"
 #include "base/xml.h"
-#include "outfile/outfile.h"
-#include "shipped/shipped.h"
-
-int cmd_read_file(const char *path, size_t max, struct buf *into)
-{
-    const char *embedded = shipped_embedded_text(path);
-    if (embedded != NULL) {
-        buf_add_str(into, embedded);
-        return 0;
-    }
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "rb");
-    if (file == NULL) {
-        cmd_say(stderr, "quorate: %s: %s\n", path, strerror(errno));
-        return ERR_IO;
-    }
-    outfile_protect(file == stdin ? "/dev/stdin" : path);
-    size_t got = 1;
-    while (got > 0 && into->len <= max) {
-        size_t want = max + 1 - into->len < 65536 ? max + 1 - into->len : 65536;
-        got = fread(buf_reserve(into, want), 1, want, file);
-        into->len += got;
-    }
-    bool failed = ferror(file) != 0;
-    int reason = errno;
-    if (file != stdin) {
-        (void)fclose(file);
-    }
-    if (failed) {
-        cmd_say(stderr, "quorate: %s: cannot be read: %s\n", path, strerror(reason));
-        return ERR_IO;
-    }
-    return 0;
-}
-
-int cmd_read_text(const char *path, size_t max, struct buf *into)
-{
-    struct buf file;
-    struct buf why;
-    struct text_place place;
-    size_t before = into->len;
-    buf_init(&file, into->mem);
-    buf_init(&why, into->mem);
-    int err = cmd_read_file(path, max, &file);
-    if (err == 0 && file.len > max) {
-        cmd_say(stderr, "quorate: %s: longer than %zu bytes\n", path, max);
-        err = ERR_LIMIT;
-    }
-    if (err == 0 && text_decode(buf_slice(&file), into, &place, &why) != 0) {
-        into->len = before;
-        buf_add_slice(into, buf_slice(&file));
-    }
-    buf_fini(&why);
-    buf_fini(&file);
-    return err;
-}
 
 /* True if GitHub would take a line that begins like this for a command, such as ::error::TEXT. */
 static bool is_workflow_command(struct slice line)
@@ -71,29 +14,12 @@ static bool is_workflow_command(struct slice line)
            (line.ptr[2] | 0x20) <= 'z';
 }
 
-static struct buf *collected;
-
-void cmd_collect_messages(struct buf *into)
-{
-    collected = into;
-}
-
-static void collect(struct slice text)
-{
-    static const char program[] = "quorate: ";
-    buf_add_slice(collected,
-                  slice_starts_with(text, program) ? slice_from(text, strlen(program)) : text);
-}
-
 /* Prints text in which a terminal or a CI system finds nothing to obey. */
 static void print_inert(FILE *to, struct slice text)
 {
     bool indent = true;
     size_t done = 0;
-    if (to == stderr && collected != NULL) {
-        collect(text);
-        return;
-    }
+
     for (size_t at = 0, len = 0; at < text.len; at += len) {
         struct slice rest = slice_from(text, at);
         len = indent && is_workflow_command(rest) ? 0 : xml_character_length(rest);
@@ -154,16 +80,36 @@ void cmd_warn(const char *format, ...)
     va_end(args);
 }
 
-void cmd_warn_lines(const struct buf *lines)
+static void show_message(struct slice text)
 {
-    struct buf shown;
-    buf_init(&shown, lines->mem);
-    text_printable(&shown, buf_slice(lines));
-    for (struct slice rest = buf_slice(&shown); rest.len > 0;) {
-        struct slice line = text_line(&rest);
-        cmd_warn("%.*s", (int)line.len, (const char *)line.ptr);
-    }
-    buf_fini(&shown);
+    print_inert(stderr, text);
+}
+
+static void show_output(struct slice text)
+{
+    print_inert(stdout, text);
+}
+
+/* A text has already met the limit of the command that made it. */
+static struct mem *text_memory(void)
+{
+    static struct mem_pool *pool;
+    pool = pool != NULL ? pool : mem_pool_new(UINT64_MAX, -1);
+    return mem_pool_mem(pool);
+}
+
+struct messages *cmd_messages(void)
+{
+    static struct messages messages = {.prefix = "quorate: ", .show = show_message};
+    messages.text.mem = text_memory();
+    return &messages;
+}
+
+struct messages *cmd_output(void)
+{
+    static struct messages output = {.prefix = "", .show = show_output};
+    output.text.mem = text_memory();
+    return &output;
 }
 
 void cmd_say(FILE *to, const char *format, ...)

@@ -2,13 +2,9 @@
 #ifndef CMD_KNOWN_OPTION_H
 #define CMD_KNOWN_OPTION_H
 
-#include "base/text_list.h"
+#include "inputs/campaign_options.h"
 #include "journal/known.h"
-
-struct known_option {
-    struct buf list;         /* the entries, and the text of all files */
-    struct text_list values; /* as given */
-};
+#include "messages/messages.h"
 
 /* `what` is the name of the command; `field` is a struct known_option. */
 #define KNOWN_OPTION(type, field, what)                                                            \
@@ -24,8 +20,8 @@ struct known_option {
     }
 
 /* Appends the file to a list. Returns ERR_USAGE after a message if it cannot be read. */
-int list_option_read(const char *path, struct buf *into);
+int list_option_read(const char *path, struct buf *into, struct messages *messages);
 /* A file takes precedence over entries with the same name. */
-int known_option_take(void *into, const char *value);
+int known_option_take(void *into, const char *value, struct messages *messages);
 
 #endif

@@ -60,7 +60,7 @@ static void warn(struct chart *chart, const char *text)
     }
     text_list_add(&chart->warned, text, chart->mem);
     if (chart->options.warn != NULL) {
-        chart->options.warn(text, chart->mem);
+        chart->options.warn(text, chart->options.listener);
     }
 }
 
@@ -85,8 +85,12 @@ static struct reading *read_all(struct chart *chart, size_t replicas, const char
     if (is_rendered(chart) && r->error == NULL && !render_objects(r, replicas, upgrade)) {
         chart->exceeded = r->error;
     }
+    r->error_source = r->error != NULL ? RENDER_SOURCE : NULL;
     ARRAY_EACH (file, chart->options.files) {
         objects_add(r, file);
+        if (r->error != NULL && r->error_source == NULL) {
+            r->error_source = file->name;
+        }
     }
     (void)stateful_set_read(r);
     return r;
@@ -296,38 +300,62 @@ static bool take_namespace(struct chart *chart, const char *text)
            strstr(text, "..") == NULL && text[strlen(text) - 1] != '.';
 }
 
-/* These options can also come from a results file. Returns an error text, or NULL. */
-static const char *take_options(struct chart *chart)
+/* These options can also come from a results file. The result has no text if they are valid. */
+static struct chart_error take_options(struct chart *chart)
 {
     const struct pod_commands *given = &chart->options.apps.member;
     if (given->namespace_name != NULL && !take_namespace(chart, given->namespace_name)) {
-        return "--namespace takes a DNS label of lower-case letters, digits and `-`, or "
-               "NAME.svc.DOMAIN";
+        return (struct chart_error){
+            "--namespace takes a DNS label of lower-case letters, digits and `-`, or "
+            "NAME.svc.DOMAIN",
+            "--namespace", 0};
     }
     for (size_t i = 0; i < given->left_out.count; i++) {
         if (strchr(given->left_out.items[i], '/') == NULL || i == 64) {
-            return "--leave-out takes KIND/NAME, as in Job/setup, and at most 64 of them";
+            return (struct chart_error){
+                "--leave-out takes KIND/NAME, as in Job/setup, and at most 64 of them",
+                "--leave-out", i};
         }
     }
     if (is_rendered(chart) && given->generated != NULL) {
-        return generated_store_open(&chart->store, given->generated, chart->options.generated);
+        return (struct chart_error){
+            generated_store_open(&chart->store, given->generated, chart->options.generated),
+            "--generated", 0};
     }
-    return NULL;
+    return (struct chart_error){0};
 }
 
-struct chart *chart_open(const struct chart_options *options, struct mem *mem, const char **why)
+/* An error without a source is about all objects, which are complete with the last source. */
+static struct chart_error error_of(const struct reading *r)
+{
+    const struct chart_options *options = r->options;
+    if (r->lacks_container) {
+        return (struct chart_error){r->error, "--container", 0};
+    }
+    for (size_t i = 0; i < options->files.count; i++) {
+        if (r->error_source != NULL ? r->error_source == options->files.items[i].name
+                                    : i + 1 == options->files.count) {
+            return (struct chart_error){r->error, "--manifest", i};
+        }
+    }
+    return (struct chart_error){r->error, "--render", 0};
+}
+
+struct chart *chart_open(const struct chart_options *options, struct mem *mem,
+                         struct chart_error *error)
 {
     const struct pod_commands *given = &options->apps.member;
     struct chart *chart = mem_zalloc(mem, 1, sizeof(*chart));
     chart->mem = chart->store.lines.mem = mem;
     chart->options = *options;
-    *why = take_options(chart);
-    if (*why != NULL) {
+    *error = take_options(chart);
+    if (error->text != NULL) {
         return NULL;
     }
     size_t asked = USUAL_REPLICAS;
     struct reading *r = read_all(chart, asked, "");
-    *why = chart->releases[asked].installation.why = r->error;
+    chart->releases[asked].installation.why = r->error;
+    *error = error_of(r);
     if (r->error != NULL && is_rendered(chart)) {
         asked = 1; /* some charts are only for a single member */
         r = read_all(chart, asked, "");
@@ -342,7 +370,7 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem, c
         repeat(chart, &chart->upgrades[asked]);
     }
     install(chart, r->manifest->replicas);
-    *why = r->error;
+    *error = error_of(r);
     chart->first = r->manifest;
     ARRAY_EACH (omission, chart->first->omissions) {
         if ((omission->occasions & MANIFEST_ON_INSTALL) == 0 && omission->service == NULL) {

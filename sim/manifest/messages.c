@@ -40,6 +40,7 @@ void reading_fail(struct reading *r, const struct tree *at, const char *format, 
         va_list args;
         va_start(args, format);
         r->error = message(r->mem, r->current, at, format, args);
+        r->error_source = r->current != NULL ? r->current->source : NULL;
         va_end(args);
     }
 }

@@ -42,6 +42,8 @@ struct reading {
     ARRAY(struct object) absent_hooks; /* they do not exist while the pods run */
     const struct object *current;      /* the one that messages refer to */
     const char *error;
+    const char *error_source; /* of the object at fault; NULL: none */
+    bool lacks_container;     /* the error is that --container matches none */
     struct text_list warnings;
     uint64_t left_out; /* a bit for each --leave-out that has matched */
 

@@ -77,6 +77,7 @@ void selection_make(struct reading *r)
     if (best.count == 0) {
         report_none(r);
     } else if (wanted != NULL && most == 0) {
+        r->lacks_container = r->error == NULL;
         reading_fail(r, NULL, "--container %s matches none of %s", wanted,
                      text_list_join(best, ", ", r->mem));
     } else if (best.count > 1 || most == 0) {

@@ -1,4 +1,5 @@
 /* Reads `hosts`: how etcd is installed on the machines of a runbook. */
+#include "scenario/hosts_lists.h"
 #include "schema.h"
 #include "steps.h"
 
@@ -65,17 +66,23 @@ static void check_text(struct parser *p, const struct tree *map, const char *key
     }
 }
 
+size_t hosts_find_invalid_path(const struct text_list *paths)
+{
+    size_t i = 0;
+    while (i < paths->count && i < LIST_MAX && is_plain_path(paths->items[i])) {
+        i++;
+    }
+    return i;
+}
+
 static void check_files(struct parser *p, const struct tree *map, const char *key,
                         const struct text_list *paths)
 {
-    for (size_t i = 0; i < paths->count; i++) {
-        if (!is_plain_path(paths->items[i]) || i == LIST_MAX) {
-            diagnostic_add(p->m, tree_get(map, key)->at,
-                           "`%s` takes up to %d paths of letters, digits, `-`, `_` and `.`, "
-                           "without `./`, `../` or a slash at the end",
-                           key, LIST_MAX);
-            return;
-        }
+    if (hosts_find_invalid_path(paths) < paths->count) {
+        diagnostic_add(p->m, tree_get(map, key)->at,
+                       "`%s` takes up to %d paths of letters, digits, `-`, `_` and `.`, "
+                       "without `./`, `../` or a slash at the end",
+                       key, LIST_MAX);
     }
 }
 
@@ -85,20 +92,25 @@ static struct slice without_suffix(const char *unit)
     return slice_of(unit, suffix != NULL ? (size_t)(suffix - unit) : strlen(unit));
 }
 
+size_t hosts_find_invalid_unit(const char *unit, const struct text_list *others)
+{
+    const struct slice own = without_suffix(unit != NULL ? unit : "etcd");
+    size_t i = 0;
+    while (i < others->count && i < LIST_MAX && is_made_of(others->items[i], PLAIN_BYTES "@") &&
+           !slice_eq(without_suffix(others->items[i]), own)) {
+        i++;
+    }
+    return i;
+}
+
 static void check_other_units(struct parser *p, const struct tree *map,
                               const struct hosts_spec *hosts)
 {
-    const struct slice own = without_suffix(hosts->unit != NULL ? hosts->unit : "etcd");
-    for (size_t i = 0; i < hosts->other_units.count; i++) {
-        const char *name = hosts->other_units.items[i];
-        if (!is_made_of(name, PLAIN_BYTES "@") || slice_eq(without_suffix(name), own) ||
-            i == LIST_MAX) {
-            diagnostic_add(p->m, tree_get(map, "other-units")->at,
-                           "`other-units` takes up to %d names of letters, digits, `-`, `_`, `.` "
-                           "and `@`, and not the unit of etcd",
-                           LIST_MAX);
-            return;
-        }
+    if (hosts_find_invalid_unit(hosts->unit, &hosts->other_units) < hosts->other_units.count) {
+        diagnostic_add(p->m, tree_get(map, "other-units")->at,
+                       "`other-units` takes up to %d names of letters, digits, `-`, `_`, `.` "
+                       "and `@`, and not the unit of etcd",
+                       LIST_MAX);
     }
 }
 

@@ -1,1 +1,1 @@
-quorate_module(logs DEPS base)
+quorate_module(logs DEPS messages base)

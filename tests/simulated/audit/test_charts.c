@@ -22,14 +22,14 @@ static void test_a_job_makes_the_run_undecided(void **state)
     struct run_options options = run_options_default(1);
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct manifest_source file = {"m.yaml", slice_str(manifest)};
-    const char *why = NULL;
+    struct chart_error error;
     (void)state;
     setup(&f, HEAD "pods: {}\nmembers: [etcd-0]\nuntil: 1s\n", false);
     options.target = find_target(&f, "sim:etcd");
     options.apps.member.manifests = (struct text_list){&file.name, 1};
     const struct chart_options given = {
         .apps = options.apps, .target = options.target, .files = {.items = &file, .count = 1}};
-    struct chart *chart = chart_open(&given, mem_pool_mem(pool), &why);
+    struct chart *chart = chart_open(&given, mem_pool_mem(pool), &error);
     assert_non_null(chart);
     chart_prepare(chart, f.s);
     options.apps.member.chart = chart;

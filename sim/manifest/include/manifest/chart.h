@@ -18,11 +18,19 @@ struct chart_options {
     ARRAY(struct manifest_source) files; /* of --manifest */
     struct slice generated;              /* the values of --generated, if a results file has them */
     bool (*has_flag)(const struct target *target, const char *name);
-    void (*warn)(const char *text, struct mem *mem); /* gets each text once; may be NULL */
+    void (*warn)(const char *text, void *listener); /* gets each text once; may be NULL */
+    void *listener;
 };
 
-/* Returns NULL, and sets `why`, if the options give no valid manifest. */
-struct chart *chart_open(const struct chart_options *options, struct mem *mem, const char **why);
+struct chart_error {
+    const char *text;
+    const char *option; /* that has caused it */
+    size_t index;       /* of that option's value */
+};
+
+/* Returns NULL, and sets `error`, if the options give no valid manifest. */
+struct chart *chart_open(const struct chart_options *options, struct mem *mem,
+                         struct chart_error *error);
 /* Replaces each case with one whose pods have the chart's names and ports. `chart` may be NULL. */
 void chart_name_pods(const struct chart *chart, struct scenario **cases);
 bool chart_has_named(const struct chart *chart, const struct scenario *s);

@@ -1,0 +1,50 @@
+#include "common_options.h"
+
+#include "base/list.h"
+#include "campaign/campaign.h"
+#include "cmd.h"
+
+/* `--` also ends the options, as in `run -- FILE`. `named`: an operand has come before it. */
+static bool begins_command(const struct command *command, bool named, bool has_image,
+                           const char *word)
+{
+    const bool may_run =
+        campaign_yaml_ending(word) == 0 && (has_image || app_options_is_program(slice_str(word)));
+    return named ? command->operands_max == 1 || may_run : command->operands_min == 0 && may_run;
+}
+
+int app_options_parse(const struct command *command, void *into, struct app_commands *apps,
+                      int count, char **words)
+{
+    bool named = false;
+    bool has_image = false;
+    int i = 0;
+    for (; i < count && strcmp(words[i], "--") != 0; i++) {
+        const struct option *o = command_options(command);
+        named = named || words[i][0] != '-';
+        has_image = has_image || slice_starts_with(slice_str(words[i]), "--image");
+        while (o->name != NULL && strcmp(o->name, words[i]) != 0) {
+            o++;
+        }
+        i += o->value != NULL;
+    }
+    if (i + 1 < count && begins_command(command, named, has_image, words[i + 1])) {
+        apps->beside = (const char *const *)&words[i + 1];
+        count = i;
+    }
+    const int operands = command_parse(command, into, count, words);
+    struct run_inputs *inputs = container_of(apps, struct run_inputs, apps);
+    return operands >= 0 && app_options_check(inputs, option_memory(), cmd_messages()) ? operands
+                                                                                       : ERR_USAGE;
+}
+
+void print_annotations(const struct ci_reports *reports, const struct annotations *annotations,
+                       bool prints_json)
+{
+    if (reports->annotate && annotations->github.len > 0) {
+        /* GitHub reads its commands from either stream. */
+        FILE *to = prints_json ? stderr : stdout;
+        (void)fwrite(annotations->github.ptr, 1, annotations->github.len, to);
+        (void)fflush(to);
+    }
+}

@@ -1,0 +1,33 @@
+/* The options --junit, --annotate and --code-quality. */
+#ifndef CAMPAIGN_CI_REPORTS_H
+#define CAMPAIGN_CI_REPORTS_H
+
+#include "base/err.h"
+#include "campaign/annotations.h"
+#include "messages/messages.h"
+
+/* The name that GitLab's own CI templates use for a Code Quality report. */
+#define CODE_QUALITY "gl-code-quality-report.json"
+
+struct ci_reports {
+    const char *junit;
+    const char *code_quality;
+    bool annotate;
+};
+
+/* In a job of GitLab, turns --annotate into --code-quality. */
+void ci_reports_choose(struct ci_reports *reports);
+/* Returns an error, after a message, if one of the files cannot be written. Call it before the
+ * runs, which may take hours. */
+int ci_reports_check(const struct ci_reports *reports, struct mem *mem,
+                     struct messages *messages) MUST_CHECK;
+/* Writes a JUnit report with unfinished suites. If this process is killed, CI then does not find
+ * the report of an earlier one. A pipe gets only the final report. */
+void ci_reports_write_interim(const struct ci_reports *reports, const struct buf *suites,
+                              struct messages *messages);
+/* Writes the files; the caller prints the annotations for GitHub. Returns 0, or an error after a
+ * message. */
+int ci_reports_write(const struct ci_reports *reports, const struct buf *suites,
+                     const struct annotations *annotations, struct messages *messages);
+
+#endif

@@ -1,0 +1,1 @@
+quorate_module(explain DEPS logs messages scenario LIBS campaign checkup)

@@ -1,0 +1,256 @@
+#define _DEFAULT_SOURCE
+#include "inputs/etcd_config.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+
+#include "base/macros.h"
+#include "base/text.h"
+#include "messages/user_files.h"
+#include "server/flags.h"
+#include "target/flag_trials.h"
+
+#define WIDTH     100
+#define INDENT    12
+#define BYTES_MAX ((size_t)1 << 20)
+
+/* The settings that a run chooses itself. */
+static const struct {
+    const char *why;
+    const char *patterns; /* separated by spaces */
+} chosen[] = {
+    {"the run sets its own members, addresses and directories",
+     "name *-dir *-urls initial-cluster* discovery* socket-* proxy* cors host-whitelist "
+     "*localaddr"},
+    {"a run has TLS only with `tls: true` in its scenario, and makes its own certificates",
+     "*cert* *tls* *key-file *ca-file *crl-file *san-verification cipher-suites"},
+    {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
+};
+
+struct reading {
+    const char *path;
+    struct target *target;
+    struct buf *why;
+    struct buf left_out[COUNT(chosen)];
+    struct buf warnings;
+    struct text_list unused; /* the names of all keys that are left out */
+    size_t refused;
+    bool may_have_tls;
+    bool is_key; /* the present setting is from etcd's configuration file */
+};
+
+static bool matches(const char *patterns, const char *name)
+{
+    char pattern[32];
+    for (struct slice rest = slice_str(patterns); rest.len > 0;) {
+        struct slice word = slice_cut(&rest, ' ');
+        (void)snprintf(pattern, sizeof(pattern), "%.*s", (int)word.len, (const char *)word.ptr);
+        if (fnmatch(pattern, name, 0) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void refuse(struct reading *r, size_t line, const char *name, const char *reason)
+{
+    buf_printf(r->why, "%s%s:%zu: %s: %s", r->refused++ > 0 ? "\n" : "", r->path, line, name,
+               reason);
+}
+
+static struct flag *find(struct target *target, const char *name)
+{
+    for (size_t i = 0; i < target->flags.count; i++) {
+        if (strcmp(target->flags.items[i].name, name) == 0) {
+            return &target->flags.items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Of two entries with the same key the later one counts, as in etcd. */
+static void set(struct reading *r, const char *name, const char *value)
+{
+    struct mem *mem = r->why->mem;
+    struct flag_list *flags = &r->target->flags;
+    struct flag *flag = find(r->target, name);
+    if (flag == NULL) {
+        flags->items = mem_resize(mem, flags->items, (flags->count + 1) * sizeof(*flag));
+        flag = &flags->items[flags->count++];
+    }
+    *flag = (struct flag){.name = text_copy(mem, name), .value = text_copy(mem, value)};
+}
+
+/* Tries the flag on all servers of the run, and appends the reason of the first refusal. */
+static enum flag_trial try_on_all(const struct reading *r, const char *name, const char *value,
+                                  struct buf *why)
+{
+    const struct flag flag = {.name = name, .value = value};
+    enum flag_trial trial = flag_try(r->target, &flag, why);
+    for (size_t i = 0; i < r->target->program_count && trial == TRIAL_ACCEPTED; i++) {
+        trial = flag_try(&r->target->programs[i], &flag, why);
+    }
+    return trial;
+}
+
+static void pass_on(struct reading *r, const char *name, const char *value, size_t line)
+{
+    struct buf reason = {.mem = r->why->mem};
+    struct buf ignored = {.mem = r->why->mem};
+    const enum flag_trial trial = try_on_all(r, name, value, &reason);
+    const char *time = text_printf(r->why->mem, "%sns", value);
+    if (target_ignores(r->target, slice_str(name)) || trial == TRIAL_UNDEFINED) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: %s has no such setting\n", r->path, line,
+                   name, r->target->version);
+    } else if (settings_is_unresolved(value) && (!r->is_key || trial != TRIAL_ACCEPTED)) {
+        refuse(r, line, name,
+               "its value has an unresolved variable; write out the value, or pass the file that "
+               "defines it");
+    } else if (trial == TRIAL_ACCEPTED) {
+        if (settings_is_unresolved(value)) {
+            buf_printf(&r->warnings,
+                       "%s:%zu: %s has an unresolved variable, which is passed to etcd literally\n",
+                       r->path, line, name);
+        }
+        set(r, name, value);
+    } else if (r->is_key && value[strspn(value, "0123456789")] == '\0' &&
+               try_on_all(r, name, time, &ignored) == TRIAL_ACCEPTED) {
+        set(r, name, time); /* a file has times in nanoseconds, without a unit */
+    } else {
+        refuse(r, line, name, buf_cstr(&reason));
+    }
+}
+
+static void take(struct reading *r, const char *name, const char *value, size_t line)
+{
+    bool known = settings_is_flag(name);
+    size_t group = 0;
+    while (group < COUNT(chosen) && !matches(chosen[group].patterns, name)) {
+        group++;
+    }
+    if (value != NULL && value[0] == '\0') {
+        return;
+    }
+    if (!known && (value == NULL || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] ||
+                   name[0] == '-' || name[0] == '\0')) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: etcd has no such setting\n", r->path,
+                   line, name);
+    } else if (value == NULL) {
+        refuse(r, line, name, "expected a string or a number");
+    } else if (strcmp(name, "proxy") == 0 && strcmp(value, "off") != 0) {
+        refuse(r, line, name, "this file configures a proxy; pass a member's configuration");
+    } else if (strcmp(name, "force-new-cluster") == 0 && strcmp(value, "false") != 0) {
+        refuse(r, line, name, "each member would leave the cluster at startup; remove the line");
+    } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
+        refuse(r, line, name, "etcd accepts only periodic or revision");
+    } else if (group < COUNT(chosen) &&
+               !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
+        buf_printf(&r->left_out[group], "%s%s", text_comma(r->left_out[group].len), name);
+    } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
+                   r->path, line, name);
+    } else if (matches("config-file version help", name)) {
+        buf_printf(&r->warnings,
+                   "%s:%zu: %s is left out: it is not valid in a configuration file\n", r->path,
+                   line, name);
+    } else {
+        pass_on(r, name, value, line);
+    }
+    if (find(r->target, name) == NULL) {
+        text_list_add(&r->unused, name, r->why->mem);
+    }
+}
+
+static uint64_t milliseconds(struct target *target, const char *name, uint64_t otherwise)
+{
+    const struct flag *flag = find(target, name);
+    uint64_t ms = 0;
+    return flag != NULL && slice_to_u64(slice_str(flag->value), &ms) == 0 ? ms : otherwise;
+}
+
+/* etcd checks these limits only when it starts, so each run would fail. */
+static bool timeouts_fit(const struct reading *r)
+{
+    uint64_t heartbeat = milliseconds(r->target, "heartbeat-interval", 100);
+    uint64_t election = milliseconds(r->target, "election-timeout", 1000);
+    bool fit = heartbeat > 0 && heartbeat <= election / 5 && election <= 50000;
+    if (!fit) {
+        buf_printf(
+            r->why,
+            "%s: etcd does not start with election-timeout %llu and heartbeat-interval %llu; "
+            "the timeout\nmust be at least 5 such intervals, and at most 50000",
+            r->path, (unsigned long long)election, (unsigned long long)heartbeat);
+    }
+    return fit;
+}
+
+static void tell(struct reading *r, struct buf *out)
+{
+    struct buf text = {.mem = r->why->mem};
+    buf_printf(out, "%s on %s:\n%-*s", r->path, r->target->title, INDENT, "  flags");
+    for (size_t i = 0; i < r->target->flags.count; i++) {
+        const struct flag *flag = &r->target->flags.items[i];
+        buf_printf(&text, "%s--%s=%s", i > 0 ? " " : "", flag->name, flag->value);
+    }
+    text_wrap(out, text.len > 0 ? buf_cstr(&text) : "none", INDENT, WIDTH - INDENT);
+    for (size_t i = 0; i < COUNT(chosen); i++) {
+        if (r->left_out[i].len > 0) {
+            buf_printf(&r->left_out[i], " (%s)", chosen[i].why);
+            buf_printf(out, "%-*s", INDENT, "  left out");
+            text_wrap(out, buf_cstr(&r->left_out[i]), INDENT, WIDTH - INDENT);
+        }
+    }
+}
+
+int etcd_config_read(struct settings *settings, const char *path, bool last,
+                     struct messages *messages)
+{
+    struct buf text = {.mem = settings->mem};
+    struct buf why = {.mem = settings->mem};
+    if (user_file_read_text(path, BYTES_MAX, &text, messages) != 0) {
+        return ERR_USAGE;
+    }
+    if (settings_add(settings, path, buf_slice(&text), &why) != 0 ||
+        (last && settings_finish(settings, &why) != 0)) {
+        messages_error(messages, "%s", buf_cstr(&why));
+        return ERR_USAGE;
+    }
+    return 0;
+}
+
+int etcd_config_take(const struct settings *settings, struct target *target, bool may_have_tls,
+                     struct buf *told, struct buf *warnings, struct buf *why)
+{
+    struct reading r = {.path = settings->path,
+                        .target = target,
+                        .why = why,
+                        .may_have_tls = may_have_tls,
+                        .warnings = {.mem = why->mem}};
+    for (size_t i = 0; i < COUNT(chosen); i++) {
+        buf_init(&r.left_out[i], why->mem);
+    }
+    for (size_t i = 0; i < settings->list.count; i++) {
+        const struct setting *item = &settings->list.items[i];
+        char digits[SERVER_FLAG_DIGITS];
+        r.path = item->path;
+        r.is_key = item->source == SETTING_KEY;
+        take(&r, item->name,
+             item->value != NULL ? server_flag_canonical(item->name, item->value, digits) : NULL,
+             item->line);
+    }
+    if (r.refused > 0 || !timeouts_fit(&r)) {
+        return ERR_USAGE;
+    }
+    /* Without a file, etcd 3.4 gets the default of later versions. */
+    if (slice_starts_with(slice_str(target->version), "etcd 3.4.") &&
+        find(target, "pre-vote") == NULL) {
+        set(&r, "pre-vote", "false");
+    }
+    target->omitted_keys = r.unused;
+    buf_add_slice(warnings, buf_slice(&settings->notes));
+    buf_add_slice(warnings, buf_slice(&r.warnings));
+    if (told != NULL) {
+        tell(&r, told);
+    }
+    return 0;
+}

@@ -1,0 +1,1 @@
+quorate_module(messages DEPS outfile base LIBS shipped)

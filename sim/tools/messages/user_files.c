@@ -1,0 +1,80 @@
+#include "messages/user_files.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/encoding.h"
+#include "shipped/shipped.h"
+
+int user_file_read(const char *path, size_t max, struct buf *into, struct messages *messages)
+{
+    const char *embedded = shipped_embedded_text(path);
+    if (embedded != NULL) {
+        buf_add_str(into, embedded);
+        return 0;
+    }
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "rb");
+    if (file == NULL) {
+        messages_error(messages, "%s: %s", path, strerror(errno));
+        return ERR_IO;
+    }
+    outfile_protect(file == stdin ? "/dev/stdin" : path);
+    size_t got = 1;
+    while (got > 0 && into->len <= max) {
+        size_t want = max + 1 - into->len < 65536 ? max + 1 - into->len : 65536;
+        got = fread(buf_reserve(into, want), 1, want, file);
+        into->len += got;
+    }
+    bool failed = ferror(file) != 0;
+    int reason = errno;
+    if (file != stdin) {
+        (void)fclose(file);
+    }
+    if (failed) {
+        messages_error(messages, "%s: cannot be read: %s", path, strerror(reason));
+        return ERR_IO;
+    }
+    return 0;
+}
+
+int user_file_read_text(const char *path, size_t max, struct buf *into, struct messages *messages)
+{
+    struct buf file;
+    struct buf why;
+    struct text_place place;
+    size_t before = into->len;
+    buf_init(&file, into->mem);
+    buf_init(&why, into->mem);
+    int err = user_file_read(path, max, &file, messages);
+    if (err == 0 && file.len > max) {
+        messages_error(messages, "%s: longer than %zu bytes", path, max);
+        err = ERR_LIMIT;
+    }
+    if (err == 0 && text_decode(buf_slice(&file), into, &place, &why) != 0) {
+        into->len = before;
+        buf_add_slice(into, buf_slice(&file));
+    }
+    buf_fini(&why);
+    buf_fini(&file);
+    return err;
+}
+
+int user_file_check(const char *path, enum outfile_format format, struct mem *mem,
+                    struct messages *messages)
+{
+    struct buf why = {.mem = mem};
+    return path != NULL ? messages_report(messages, outfile_check(path, format, &why), &why) : 0;
+}
+
+int user_file_write(const char *path, enum outfile_format format, const struct buf *content,
+                    struct messages *messages)
+{
+    struct buf why = {.mem = content->mem};
+    return messages_report(messages, outfile_write(path, format, buf_slice(content), &why), &why);
+}
+
+int user_file_make_directory(const char *path, struct mem *mem, struct messages *messages)
+{
+    struct buf why = {.mem = mem};
+    return messages_report(messages, outfile_make_directory(path, &why), &why);
+}

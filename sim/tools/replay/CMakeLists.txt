@@ -1,0 +1,1 @@
+quorate_module(replay DEPS inputs runner LIBS etcd_bugs manifest responses simulated)

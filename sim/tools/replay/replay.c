@@ -1,0 +1,199 @@
+/* Repeats a stored run as far as the options ask, and tells its story, trace, calls or state. */
+
+#include "base/fmt.h"
+#include "base/text.h"
+#include "impl.h"
+#include "journal/journal.h"
+#include "messages/exit_codes.h"
+#include "output/output.h"
+#include "runner/inspection.h"
+#include "runner/moments.h"
+
+#define EXIT_TIMED_OUT  124 /* as of timeout(1) */
+#define COMPARISON_ROWS 2   /* that follow the page of a run */
+
+int replay_list_calls(const struct replay *r, const struct run_calls *calls)
+{
+    struct buf out = {.mem = r->mem};
+    struct call_filter filter = r->filter;
+    filter.names = r->only;
+    filter.from_ns = r->from_given ? r->from_ns : INT64_MIN;
+    filter.until_ns = r->until_ns;
+    if (call_list_write(calls, &filter, r->json, &out) == 0) {
+        messages_error(r->messages, "none of the %zu calls matches the options",
+                       call_list_count(calls));
+    }
+    messages_add(r->output, "%s", buf_cstr(&out));
+    return verdict_exit(saved_run_verdict(&r->kept));
+}
+
+/* Repeats the whole run, because a call before --until may be answered after it. */
+static int repeat_for_calls(const struct replay *r)
+{
+    struct run_options options = saved_run_options(&r->kept);
+    /* Only a recorded run reads the calls of applications. */
+    options.record = options.apps.beside != NULL || r->kept.s->app_count > 0;
+    struct run *run = run_new(r->kept.s, &options);
+    char hash[17];
+    run_go(run);
+    const struct run_calls calls = run_calls(run);
+    int code = replay_list_calls(r, &calls);
+    fmt(hash, sizeof(hash), "%016llx", (unsigned long long)run_summary(run).trace_hash);
+    if (strcmp(hash, r->kept.run.trace_hash) != 0) {
+        messages_warn(
+            r->messages,
+            "these are NOT the calls of the recorded run: trace-hash %s with build %s, %s now",
+            r->kept.run.trace_hash, r->kept.run.build, hash);
+    }
+    run_free(run);
+    return code;
+}
+
+static int tell(const struct replay *r, struct run *run)
+{
+    struct buf text;
+    buf_init(&text, r->mem);
+    if (r->state != NULL) {
+        if (!run_tell_state(run, r->state, &text)) {
+            messages_error(r->messages, "no member \"%s\"; there are %s", r->state,
+                           buf_cstr(&text));
+            return EXIT_INVALID;
+        }
+        messages_add(r->output, "%s", buf_cstr(&text));
+    } else if (!r->trace) {
+        if (r->kept.same_build) {
+            run_saved(run, r->db, r->kept.run.id);
+        }
+        const bool concise = r->is_concise && journal_worst_failure(run_journal(run)) != NULL;
+        const struct print_options options = {.build = r->kept.build,
+                                              .story = !concise,
+                                              .concise = concise,
+                                              .without_answer = concise,
+                                              .rows_after = COMPARISON_ROWS};
+        output_print(run_journal(run), &options, &text);
+        messages_add(r->output, "%s", buf_cstr(&text));
+    }
+    return replay_compare(r, run);
+}
+
+static const char *end_time(const struct replay *r, const struct run *run)
+{
+    struct buf text = {.mem = r->mem};
+    format_time(run_journal(run), journal_now(run_journal(run)), &text);
+    return buf_cstr(&text);
+}
+
+/* Runs as far as the options ask. Returns 0, or an error after a message. */
+static int advance(const struct replay *r, struct run *run)
+{
+    if (r->debug != NULL) {
+        const struct debug_options options = {
+            r->debug, r->gdb_script, r->until_ns != INT64_MAX ? r->until_ns : DEBUG_FROM_START};
+        struct buf why = {.mem = r->mem};
+        int err = run_debug(run, &options, &why);
+        if (err != 0) {
+            messages_error(r->messages, "--debug: %s", buf_cstr(&why));
+        }
+        return err;
+    }
+    if (r->exec != NULL) {
+        if (run_go_until(run, r->until_ns)) {
+            return 0;
+        }
+        messages_error(r->messages, "the run ends at %ss; --exec needs an earlier --until",
+                       end_time(r, run));
+        return ERR_USAGE;
+    }
+    if (r->until_ns < r->kept.run.until_ns) {
+        run_cut_at(run, r->until_ns);
+    }
+    run_go(run);
+    if (r->until_ns != INT64_MAX && run_summary(run).until_ns != r->until_ns) {
+        messages_warn(r->messages, "the run ends at %ss, before --until", end_time(r, run));
+    }
+    return 0;
+}
+
+/* Returns the exit code of the command of --exec. */
+static int execute(struct replay *r, struct run *run)
+{
+    buf_init(&r->exec_error, r->mem);
+    replay_compare_beginning(r, run);
+    int code = run_exec(run, r->exec, r->show_exec_line, &r->exec_error);
+    if (code >= 0) {
+        return code;
+    }
+    r->has_exec_failed = true;
+    return code == ERR_TIMEOUT ? EXIT_TIMED_OUT : EXIT_INVALID;
+}
+
+int replay_run(struct replay *r)
+{
+    struct buf scratch;
+    struct line_printer print = {.sink = {line_print},
+                                 .scratch = &scratch,
+                                 .output = r->output,
+                                 .only = r->only,
+                                 .kinds = r->kinds,
+                                 .timed = r->from_given,
+                                 .from_ns = r->from_ns};
+    buf_init(&scratch, r->mem);
+    if (r->platforms.given.on != NULL &&
+        (r->kept.run.inputs.on == NULL || saved_run_is_real(&r->kept) ||
+         !slice_starts_with(slice_str(r->platforms.given.on), "sim:"))) {
+        messages_error(r->messages,
+                       "--on can only set the binary for a run on sim:etcd or sim:quorated; use "
+                       "`quorate run` to try the scenario on another platform");
+        return EXIT_INVALID;
+    }
+    if (saved_run_is_real(&r->kept)) {
+        return replay_show_stored(r, &print);
+    }
+    if (saved_run_is_foreign(&r->kept) && replay_can_show_stored_trace(r)) {
+        return replay_show_foreign_trace(r, &print);
+    }
+    if (saved_run_choose_platform(&r->kept, &r->platforms, r->mem, r->messages) != 0) {
+        return EXIT_INVALID;
+    }
+    if (r->calls) {
+        return repeat_for_calls(r);
+    }
+    struct call_printer both = call_printer_of(&print, r->mem);
+    struct run_options options = saved_run_options(&r->kept);
+    if (r->kept.run.inputs.events_limit != 0) {
+        options.events_limit = r->kept.run.inputs.events_limit;
+    }
+    options.stacks_of = r->state;
+    options.files = r->files;
+    if (messages_report(r->messages, run_check_files(r->kept.s, options.target, r->files, &scratch),
+                        &scratch) != 0) {
+        return EXIT_INVALID;
+    }
+    options.record = true;
+    options.break_event = r->break_event;
+    options.at_break = r->at_break;
+    options.sink = r->trace ? &both.sink : NULL;
+    if (!r->kept.same_build) {
+        messages_add(
+            r->exec != NULL ? r->messages : r->output,
+            "recorded with build %s, this is %s: the seed may now produce a different run.\n",
+            r->kept.run.build, r->kept.build);
+    }
+    struct run *run = run_new(r->kept.s, &options);
+    both.run = r->trace ? run : NULL;
+    if (advance(r, run) != 0) {
+        run_free(run);
+        return EXIT_INVALID;
+    }
+    call_printer_flush(&both, INT64_MAX);
+    line_warn_unseen(&print, r->messages);
+    if (print.seen > 0 && print.printed == 0) {
+        messages_error(r->messages, "none of the %llu lines matches these members, kinds and times",
+                       (unsigned long long)print.seen);
+    }
+    bool is_whole = r->exec == NULL && run_summary(run).until_ns == r->kept.run.until_ns;
+    saved_run_compare_files(&r->kept, run, is_whole, r->mem);
+    int code = r->exec != NULL ? execute(r, run) : tell(r, run);
+    run_free(run);
+    return code;
+}

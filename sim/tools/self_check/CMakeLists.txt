@@ -1,0 +1,1 @@
+quorate_module(self_check DEPS scenario LIBS replay simulated)

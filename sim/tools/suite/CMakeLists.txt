@@ -1,0 +1,1 @@
+quorate_module(suite DEPS inputs runbook LIBS output pages)

@@ -1,0 +1,22 @@
+/* What the files of the suite share. */
+#ifndef SUITE_IMPL_H
+#define SUITE_IMPL_H
+
+#include "suite/suite.h"
+
+/* suite_open.c */
+/* Appends to suite->errors if the test cannot run. */
+void suite_open_test(struct suite *suite, struct suite_test *test);
+/* To be called when all tests are open. Appends an error for each application that none would run.
+ */
+void suite_check_applications(struct suite *suite);
+void suite_close_test(struct suite_test *test);
+
+/* suite_outputs.c */
+/* Removes the outputs of an earlier invocation. Returns 0, or an error after a message. */
+int suite_begin_outputs(struct suite *suite) MUST_CHECK;
+/* Writes the JUnit report and the verdicts in the results file as they stand now, in case that this
+ * process is killed. */
+void suite_save(struct suite *suite);
+
+#endif

@@ -1,0 +1,84 @@
+/* The tests of a project's quorate.yaml, for `quorate test`. Its steps are in this order:
+ *
+ *   suite.c          finds and reads the file, and selects the tests
+ *   suite_open.c     checks the options and scenarios of each test
+ *   suite_run.c      runs the tests, and divides the time among them
+ *   suite_outputs.c  the summary, the results file and the reports */
+#ifndef SUITE_SUITE_H
+#define SUITE_SUITE_H
+
+#include "inputs/campaign_command.h"
+#include "messages/messages.h"
+#include "runbook/runbook_command.h"
+#include "suite/suite_file.h"
+
+/* In the directory of the outputs, with a subdirectory for each such test. */
+#define SUITE_RUNBOOKS "runbooks"
+
+struct suite_test {
+    const struct suite_entry *entry;
+    uint64_t checksum; /* of its programs, once it was opened */
+    /* From suite_open_test until the test has run: a campaign with its command, or a runbook. */
+    struct mem_pool *pool;
+    struct messages *messages;
+    struct campaign_command *command;
+    struct campaign *campaign;
+    struct runbook_command *runbook;
+    /* The result. A test that has not run is unfinished. */
+    bool is_elsewhere; /* other shards have all of its runs */
+    enum verdict verdict;
+    uint64_t runs;
+    int64_t wall_ns;
+    struct buf summary; /* a part of a line */
+    struct buf details; /* the failures in brief */
+    struct buf junit;   /* that of its campaign; empty: the test is a single testcase */
+    struct buf json;    /* that of `campaign` or `runbook`; empty: it has not run */
+};
+
+struct suite {
+    struct campaign_line line; /* must be the first field, see campaign_options.h */
+    struct ci_reports reports;
+    const char *dir; /* of the outputs */
+    bool lists;
+    bool json;
+    bool verbose;
+    struct mem *mem;
+    struct messages *messages;
+    struct progress_meter *campaign_meter;
+    struct progress_meter *runbook_meter;
+    void (*on_result)(const struct suite *suite, const struct suite_test *test);
+    struct suite_file file;
+    const char *file_name; /* without its directory */
+    /* The file's directory, to which the process changes, as seen from the caller's; NULL: the
+     * same. */
+    const char *project;
+    bool keeps_results; /* --db was given */
+    bool has_default_dir;
+    bool has_output_error;
+    struct buf errors; /* in the file or its tests, which keep all tests from running */
+    ARRAY(struct suite_test) tests; /* the selected ones */
+    ARRAY(const char *) unselected;
+    struct annotations annotations;
+};
+
+/* Returns the file of the nearest directory that has one, or NULL. */
+const char *suite_find_file(struct mem *mem);
+/* Reads file.path, or else the nearest file. Returns an error after a message if there is none.
+ * Errors in it are added to suite->errors. */
+int suite_read(struct suite *suite) MUST_CHECK;
+/* Selects the tests with these names, or all if there are none. */
+void suite_select(struct suite *suite, const char *const *wanted, size_t count);
+/* Removes the outputs of an earlier invocation, unless the suite only lists its tests, and opens
+ * the tests. Returns an error after a message about the outputs; other errors are in suite->errors.
+ */
+int suite_open(struct suite *suite) MUST_CHECK;
+void suite_run(struct suite *suite);
+/* Appends the line with the result of a test. */
+void suite_write_line(const struct suite *suite, const struct suite_test *test, struct buf *out);
+/* Saves the verdicts, and completes suite->annotations. */
+void suite_conclude(struct suite *suite);
+/* Writes the reports, appends the summary as text or JSON, and returns the exit code. */
+int suite_end_outputs(struct suite *suite, struct buf *out);
+void suite_close(struct suite *suite);
+
+#endif

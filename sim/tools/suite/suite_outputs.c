@@ -1,0 +1,370 @@
+/* What `quorate test` tells and writes. */
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/each.h"
+#include "base/fmt.h"
+#include "base/hash.h"
+#include "base/json.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "campaign/junit.h"
+#include "impl.h"
+#include "messages/exit_codes.h"
+#include "pages/report_dir.h"
+#include "pages/report_pages.h"
+#include "resultdb/tests.h"
+
+#define NAME_COLUMNS_MAX 24
+#define RULE_COLUMNS     80
+
+static const char *join(const char *dir, const char *name, struct mem *mem)
+{
+    return text_printf(mem, "%s/%s", dir, name);
+}
+
+/* Returns the path as seen from the caller's directory. */
+static const char *for_caller(const struct suite *suite, const char *path)
+{
+    return suite->project != NULL && *path != '/' ? join(suite->project, path, suite->mem) : path;
+}
+
+/* Each runbook has a directory with its cases and its page. */
+static void remove_runbook_files(const struct outdir *dir, struct mem *mem)
+{
+    for (const char *const *test = outdir_list(dir, SUITE_RUNBOOKS); *test != NULL; test++) {
+        const char *place = join(SUITE_RUNBOOKS, *test, mem);
+        for (const char *const *name = outdir_list(dir, place); *name != NULL; name++) {
+            const char *path = outdir_path(dir, join(place, *name, mem));
+            outfile_remove(path, OUTFILE_RUNBOOK_CASES, mem);
+            outfile_remove(path, OUTFILE_PAGE, mem);
+        }
+        (void)rmdir(outdir_path(dir, place)); /* fails if it has files of the user */
+    }
+}
+
+/* The results file may be one that the user keeps with --db, so its format does not say that it can
+ * be replaced. The manifest does; or in a copy without hidden files, the name of the directory. */
+static int clear_directory(const struct suite *suite)
+{
+    struct buf why = {.mem = suite->mem};
+    struct outdir *dir = NULL;
+    int err = outdir_open(suite->dir, "test", &why, &dir);
+    if (err != 0) {
+        return messages_report(suite->messages, err, &why);
+    }
+    if (suite->has_default_dir && !outdir_has_manifest(dir)) {
+        outdir_adopt(dir, "results.db", OUTDIR_FILE);
+    }
+    if (!suite->keeps_results) {
+        err = outdir_claim(dir, "results.db");
+        err = err == 0 ? outdir_claim(dir, "results.db-journal") : err;
+    }
+    if (err == 0 && suite->reports.junit == NULL) {
+        (void)outdir_adopt_format(dir, "junit.xml", OUTFILE_JUNIT);
+        err = outdir_claim(dir, "junit.xml");
+    }
+    err = err == 0 ? outdir_commit(dir) : err;
+    if (err == 0) {
+        remove_runbook_files(dir, suite->mem);
+    }
+    outdir_close(dir);
+    return messages_report(suite->messages, err, &why);
+}
+
+static int clear_report(const struct suite *suite)
+{
+    struct report_dir d;
+    return report_dir_close(
+        &d,
+        report_dir_open(&d, join(suite->dir, "report", suite->mem), suite->mem, suite->messages),
+        NULL);
+}
+
+int suite_begin_outputs(struct suite *suite)
+{
+    outfile_protect(suite->line.options.db);
+    int err = clear_directory(suite);
+    err = err == 0 ? clear_report(suite) : err;
+    if (!suite->keeps_results) {
+        suite->line.options.db = join(suite->dir, "results.db", suite->mem);
+    }
+    if (suite->reports.junit == NULL) {
+        suite->reports.junit = join(suite->dir, "junit.xml", suite->mem);
+    }
+    err = err == 0 ? ci_reports_check(&suite->reports, suite->mem, suite->messages) : err;
+    if (err == 0) {
+        suite_save(suite);
+    }
+    return err == 0 && suite->has_output_error ? ERR_IO : err;
+}
+
+static const char *result_of(const struct suite_test *test)
+{
+    return test->is_elsewhere ? RESULTDB_ELSEWHERE : verdict_name(test->verdict);
+}
+
+static struct slice details_of(const struct suite_test *test)
+{
+    return text_trim(buf_slice(&test->details));
+}
+
+/* Files -----------------------------------------------------------------------------------------*/
+
+static void add_single_case(const struct suite_test *test, struct buf *out)
+{
+    struct junit_suite s = junit_begin(test->entry->name, out->mem);
+    if (test->is_elsewhere || test->verdict != VERDICT_PASS) {
+        buf_add_slice(&s.message, buf_slice(&test->summary));
+        buf_add_slice(&s.text, details_of(test));
+    }
+    if (test->is_elsewhere) {
+        junit_add_element(&s, "skipped", NULL);
+    } else if (test->verdict != VERDICT_PASS) {
+        junit_add_element(&s, test->runs > 0 ? "failure" : "error", verdict_name(test->verdict));
+    }
+    junit_add_case(&s, slice_str(""), test->entry->is_runbook ? "runbook" : "all runs",
+                   test->wall_ns);
+    junit_end(&s, test->wall_ns, out);
+}
+
+static void write_junit(const struct suite *suite, struct buf *out)
+{
+    if (suite->errors.len > 0) {
+        struct junit_suite s = junit_begin(suite->file_name, suite->mem);
+        buf_add_str(&s.message, "nothing was run");
+        buf_add_slice(&s.text, buf_slice(&suite->errors));
+        junit_add_element(&s, "error", "invalid");
+        junit_add_case(&s, slice_str(""), "valid", 0);
+        junit_end(&s, 0, out);
+    }
+    ARRAY_EACH (test, suite->tests) {
+        if (test->junit.len > 0) {
+            buf_add_slice(out, buf_slice(&test->junit));
+        } else {
+            add_single_case(test, out);
+        }
+    }
+}
+
+/* Shards belong together if they have the same file, tests, programs, seeds and build. */
+static uint64_t identity_of(const struct suite *suite)
+{
+    const struct campaign_options *options = &suite->line.options;
+    uint64_t hash = hash64(options->build, strlen(options->build), options->shards);
+    hash = hash64_mix(hash64_mix(hash, options->seed_first), options->seed_last);
+    hash = hash64(suite->file.text.ptr, suite->file.text.len, hash);
+    ARRAY_EACH (test, suite->tests) {
+        hash +=
+            hash64(test->entry->name, strlen(test->entry->name), test->checksum); /* in any order */
+    }
+    return hash;
+}
+
+static int store_verdicts(const struct suite *suite, struct buf *why)
+{
+    const struct campaign_options *options = &suite->line.options;
+    ARRAY(struct resultdb_test) rows = {0};
+    struct resultdb *store = NULL;
+    char identity[17];
+    fmt(identity, sizeof(identity), "%016llx", (unsigned long long)identity_of(suite));
+    struct resultdb_test row = {
+        .suite = identity, .shard = options->shard, .shards = options->shards};
+    if (suite->errors.len > 0) {
+        row.name = suite->file_name;
+        row.verdict = verdict_name(VERDICT_UNFINISHED);
+        row.summary = slice_str("it has errors, so nothing was run");
+        row.details = text_trim(buf_slice(&suite->errors));
+        *ARRAY_PUSH(suite->mem, rows) = row;
+    }
+    ARRAY_EACH (test, suite->tests) {
+        row.name = test->entry->name;
+        row.verdict = result_of(test);
+        row.summary = buf_slice(&test->summary);
+        row.details = details_of(test);
+        row.has_campaign = !test->entry->is_runbook && test->runs > 0;
+        *ARRAY_PUSH(suite->mem, rows) = row;
+    }
+    ARRAY_EACH (name, suite->unselected) {
+        row.name = *name;
+        row.verdict = NULL;
+        *ARRAY_PUSH(suite->mem, rows) = row;
+    }
+    int err = resultdb_open(options->db, suite->mem, &store, why);
+    if (err == 0) {
+        err = resultdb_tests_write(store, rows.items, rows.count);
+        buf_printf(why, "%s: the verdicts of the tests are not in it: %s", options->db,
+                   resultdb_error(store));
+        resultdb_close(store);
+    }
+    mem_free(suite->mem, rows.items);
+    return err;
+}
+
+void suite_save(struct suite *suite)
+{
+    struct buf text = {.mem = suite->mem};
+    suite->has_output_error |=
+        messages_report(suite->messages, store_verdicts(suite, &text), &text) != 0;
+    buf_clear(&text);
+    write_junit(suite, &text);
+    ci_reports_write_interim(&suite->reports, &text, suite->messages);
+    buf_fini(&text);
+}
+
+/* A campaign annotates its scenarios. Other tests only have their line in the file. */
+static void annotate_tests(struct suite *suite)
+{
+    ARRAY_EACH (test, suite->tests) {
+        if (test->junit.len > 0 || test->verdict == VERDICT_PASS) {
+            continue;
+        }
+        struct buf text = {.mem = suite->mem};
+        const char *title =
+            text_printf(suite->mem, "%s: %s", test->entry->name, verdict_name(test->verdict));
+        buf_add_slice(&text, buf_slice(&test->summary));
+        buf_add_slice(&text, buf_slice(&test->details));
+        annotations_add(&suite->annotations,
+                        &(struct annotation){.path = suite->file_name,
+                                             .line = (uint64_t)test->entry->at.line,
+                                             .verdict = test->verdict,
+                                             .level = "error",
+                                             .fingerprint = test->entry->name,
+                                             .title = title,
+                                             .text = buf_cstr(&text)});
+    }
+}
+
+/* The summary -----------------------------------------------------------------------------------*/
+
+void suite_write_line(const struct suite *suite, const struct suite_test *test, struct buf *out)
+{
+    const long long tenths = (long long)(test->wall_ns / (SEC_NS / 10));
+    size_t width = 0;
+    ARRAY_EACH (other, suite->tests) {
+        width = MAX(width, MIN(strlen(other->entry->name), NAME_COLUMNS_MAX));
+    }
+    buf_printf(out, "%-10s %-*s %4lld.%llds  %.*s\n", result_of(test), (int)width,
+               test->entry->name, tenths / 10, tenths % 10, (int)test->summary.len,
+               (const char *)test->summary.ptr);
+}
+
+static void write_details(const struct suite_test *test, struct buf *out)
+{
+    const size_t start = out->len + 1;
+    if (details_of(test).len == 0) {
+        return;
+    }
+    buf_printf(out, "\n== %s: %s ==", test->entry->name, result_of(test));
+    while (out->len - start < RULE_COLUMNS) {
+        buf_add_u8(out, '=');
+    }
+    buf_add_u8(out, '\n');
+    buf_add_slice(out, details_of(test));
+    buf_add_u8(out, '\n');
+}
+
+static void write_totals(const struct suite *suite, int code, struct buf *out)
+{
+    const struct campaign_options *options = &suite->line.options;
+    size_t counts[VERDICT_COUNT] = {0};
+    size_t elsewhere = 0;
+    const char *joint = ": ";
+    ARRAY_EACH (test, suite->tests) {
+        (*(test->is_elsewhere ? &elsewhere : &counts[test->verdict]))++;
+    }
+    buf_printf(out, "exit %d (%zu test%s", code, suite->tests.count,
+               text_plural(suite->tests.count));
+    for (enum verdict verdict = 0; verdict < VERDICT_COUNT; verdict++) {
+        if (counts[verdict] > 0) {
+            buf_printf(out, "%s%zu %s", joint, counts[verdict], verdict_name(verdict));
+            joint = ", ";
+        }
+    }
+    if (elsewhere > 0) {
+        buf_printf(out, "%s%zu " RESULTDB_ELSEWHERE, joint, elsewhere);
+    }
+    if (options->shards > 1) {
+        buf_printf(out, "; shard %llu of %llu, so `quorate merge --verdict` decides",
+                   (unsigned long long)options->shard, (unsigned long long)options->shards);
+    }
+    buf_add_str(out, suite->has_output_error ? "; some outputs were not written)\n" : ")\n");
+}
+
+static void write_summary(const struct suite *suite, const char *page, int code, struct buf *out)
+{
+    /* The failures are the nearest to the last line. */
+    for (int has_failed = 0; has_failed <= 1; has_failed++) {
+        ARRAY_EACH (test, suite->tests) {
+            if ((test->verdict != VERDICT_PASS) == has_failed) {
+                write_details(test, out);
+            }
+        }
+    }
+    buf_printf(out, "\nresults: %s\nreport:  %s\n", for_caller(suite, suite->line.options.db),
+               page);
+    write_totals(suite, code, out);
+}
+
+static void write_json(const struct suite *suite, const char *page, enum verdict worst, int code,
+                       struct buf *out)
+{
+    struct json j;
+    json_init(&j, out);
+    json_object(&j);
+    json_key_cstr(&j, "verdict", verdict_name(worst));
+    json_key_i64(&j, "exit", code);
+    json_key_cstr(&j, "results", for_caller(suite, suite->line.options.db));
+    json_key_cstr(&j, "junit", for_caller(suite, suite->reports.junit));
+    json_key_cstr(&j, "report", page);
+    json_key_array(&j, "tests");
+    ARRAY_EACH (test, suite->tests) {
+        json_object(&j);
+        json_key_cstr(&j, "name", test->entry->name);
+        json_key_cstr(&j, "verdict", result_of(test));
+        json_key_u64(&j, "runs", test->runs);
+        json_key_i64(&j, "wall_ns", test->wall_ns);
+        json_key_str(&j, "summary", buf_slice(&test->summary));
+        if (test->json.len > 0) {
+            buf_printf(out, ",\"%s\":", test->entry->is_runbook ? "runbook" : "campaign");
+            buf_add_slice(out, text_trim(buf_slice(&test->json)));
+        }
+        json_object_end(&j);
+    }
+    json_array_end(&j);
+    json_object_end(&j);
+    buf_add_u8(out, '\n');
+}
+
+void suite_conclude(struct suite *suite)
+{
+    suite_save(suite);
+    annotate_tests(suite);
+}
+
+int suite_end_outputs(struct suite *suite, struct buf *out)
+{
+    const char *report = join(suite->dir, "report", suite->mem);
+    const char *page = for_caller(suite, join(report, "index.html", suite->mem));
+    struct buf junit = {.mem = suite->mem};
+    enum verdict worst = VERDICT_PASS;
+    ARRAY_EACH (test, suite->tests) {
+        worst = MAX(worst, test->verdict);
+    }
+    write_junit(suite, &junit);
+    suite->has_output_error |=
+        ci_reports_write(&suite->reports, &junit, &suite->annotations, suite->messages) != 0;
+    suite->has_output_error |=
+        report_pages_of_campaign(suite->line.options.db, report, NULL, suite->messages) != 0;
+    if (suite->errors.len > 0) {
+        return EXIT_INVALID;
+    }
+    const int code =
+        worst == VERDICT_PASS && suite->has_output_error ? EXIT_INVALID : verdict_exit(worst);
+    if (suite->json) {
+        write_json(suite, page, worst, code, out);
+    } else {
+        write_summary(suite, page, code, out);
+    }
+    return code;
+}

@@ -1,0 +1,184 @@
+/* Runs the tests of a suite one after the other, each with all workers.
+ *
+ * Under --time, the smallest test goes first, and each gets an equal share of the time that is
+ * left, so that later tests inherit what earlier ones did not need. A test exceeds its share if it
+ * could not pass otherwise: a runbook needs all of its cases, and a scenario one run. */
+#include "base/macros.h"
+#include "base/sort.h"
+#include "base/text.h"
+#include "campaign/clock.h"
+#include "impl.h"
+#include "output/output.h"
+
+struct turn {
+    const char *label; /* of the progress line */
+    int64_t left_ns;   /* of --time; 0: there is no limit */
+    size_t tests_left; /* with this one */
+    bool begins_night;
+};
+
+static void add_count(uint64_t count, const char *noun, struct buf *out)
+{
+    campaign_number(count, out);
+    buf_printf(out, " %s%s", noun, text_plural(count));
+}
+
+static void summarize(const struct campaign_totals *totals, const struct campaign_line *line,
+                      struct buf *out)
+{
+    if (totals->runs < totals->planned && line->seeds_given) {
+        campaign_number(totals->runs, out);
+        buf_add_str(out, " of ");
+        add_count(totals->planned, "run", out);
+    } else {
+        add_count(totals->runs, "run", out);
+    }
+    buf_printf(out, " on %s", output_server(line->options.target));
+    if (totals->failing > 0) {
+        buf_add_str(out, ", ");
+        campaign_number(totals->failing, out);
+        buf_add_str(out, " failed");
+    }
+    if (totals->accepted > 0) {
+        buf_add_str(out, ", ");
+        add_count(totals->accepted, "accepted failure", out);
+    }
+    if (totals->gaps > 0) {
+        buf_add_str(out, ", ");
+        add_count(totals->gaps, "scenario", out);
+        buf_add_str(out, " not tested");
+    }
+}
+
+/* Returns false after a signal. */
+static bool run_campaign(struct suite *suite, struct suite_test *test, struct turn *turn)
+{
+    struct campaign_command *command = test->command;
+    struct campaign *c = test->campaign;
+    struct buf why = {.mem = suite->mem};
+    const int64_t own_ns = command->line.options.time_ns;
+    const int64_t share_ns = MAX(turn->left_ns / (int64_t)turn->tests_left, 1);
+    campaign_schedule(c, turn->left_ns > 0 ? MIN(own_ns, share_ns) : own_ns,
+                      MIN(own_ns, turn->left_ns), turn->begins_night);
+    command->meter->begin(command->meter, turn->label);
+    const int err = campaign_go(c, &why);
+    command->meter->end(command->meter);
+    const struct campaign_totals totals = campaign_totals(c);
+    const bool can_run = campaign_scenario(c, 0) != NULL;
+    turn->begins_night = turn->begins_night && !can_run;
+    test->verdict = campaign_worst(c);
+    test->runs = totals.runs;
+    test->is_elsewhere =
+        totals.runs == 0 && test->verdict == VERDICT_PASS && suite->line.options.shards > 1;
+    summarize(&totals, &command->line, &test->summary);
+    if (suite->verbose && totals.runs > 0) {
+        campaign_tell(c, true, &test->details);
+    } else {
+        campaign_tell_omissions(c, &test->details);
+        campaign_tell_failures(c, &test->details);
+    }
+    if (err != 0 && can_run) {
+        buf_printf(&test->details, "%s\n", buf_cstr(&why));
+    }
+    campaign_junit(c, &test->junit);
+    campaign_json(c, &test->json);
+    annotations_add_campaign(&suite->annotations, c);
+    return !totals.is_interrupted;
+}
+
+/* Returns false after a signal. */
+static bool run_runbook(struct suite *suite, struct suite_test *test, struct turn *turn)
+{
+    struct runbook_command *c = test->runbook;
+    c->label = turn->label;
+    c->line.options.time_ns = turn->left_ns;
+    c->line.options.begins_night = turn->begins_night;
+    if (runbook_command_run(c) != 0) {
+        buf_add_str(&test->summary, "not run: its files could not be written");
+        return true;
+    }
+    turn->begins_night = false;
+    test->verdict = table_verdict(c->table);
+    test->runs = table_runs(c->table);
+    table_write_totals(c->table, &test->summary);
+    suite->has_output_error |= !c->is_stored || c->page == NULL;
+    if (suite->verbose) {
+        table_text(c->table, NULL, &test->details);
+    } else if (test->verdict != VERDICT_PASS) {
+        table_write_findings(c->table, &test->details);
+    }
+    table_json(c->table, &test->json);
+    return !c->is_interrupted;
+}
+
+static uint64_t size_of(const struct suite_test *test)
+{
+    uint64_t scenarios = 0;
+    if (test->campaign == NULL) {
+        return 0;
+    }
+    while (campaign_scenario(test->campaign, scenarios) != NULL) {
+        scenarios++;
+    }
+    const struct campaign_options *options = &test->command->line.options;
+    return scenarios * (options->seed_last - options->seed_first + 1);
+}
+
+static int compare_sizes(const void *a, const void *b, void *ctx)
+{
+    (void)ctx;
+    return (size_of(a) > size_of(b)) - (size_of(a) < size_of(b));
+}
+
+/* The verdict of a runbook needs its whole table, so the shards take the runbooks in turn. */
+static void assign_runbooks(struct suite *suite)
+{
+    const struct campaign_options *options = &suite->line.options;
+    uint64_t runbooks = 0;
+    for (size_t i = 0; i < suite->tests.count; i++) {
+        struct suite_test *test = &suite->tests.items[i];
+        if (test->entry->is_runbook &&
+            options->shards - runbooks++ % options->shards != options->shard) {
+            test->is_elsewhere = true;
+            test->verdict = VERDICT_PASS;
+        }
+    }
+}
+
+void suite_run(struct suite *suite)
+{
+    const int64_t limit_ns = suite->line.options.time_ns;
+    const int64_t start_ns = campaign_clock_ns();
+    struct turn turn = {.begins_night = true};
+    bool goes_on = true;
+    assign_runbooks(suite);
+    if (limit_ns > 0) {
+        sort_stable(suite->tests.items, suite->tests.count, sizeof(struct suite_test),
+                    compare_sizes, NULL, suite->mem);
+    }
+    for (size_t i = 0; i < suite->tests.count; i++) {
+        struct suite_test *test = &suite->tests.items[i];
+        const int64_t now_ns = campaign_clock_ns();
+        turn.label =
+            text_printf(suite->mem, "[%zu/%zu] %s", i + 1, suite->tests.count, test->entry->name);
+        turn.left_ns = limit_ns > 0 ? limit_ns - (now_ns - start_ns) : 0;
+        turn.tests_left = suite->tests.count - i;
+        buf_clear(&test->summary);
+        if (!goes_on) {
+            buf_add_str(&test->summary, "not run: a signal has stopped the suite");
+        } else if (limit_ns > 0 && turn.left_ns <= 0) {
+            buf_add_str(&test->summary, "not run: --time was over; allow more, or use shards");
+        } else if (!test->is_elsewhere) {
+            goes_on = test->runbook != NULL ? run_runbook(suite, test, &turn)
+                                            : run_campaign(suite, test, &turn);
+        }
+        if (test->is_elsewhere) {
+            buf_clear(&test->summary);
+            buf_add_str(&test->summary, "runs in another shard");
+        }
+        test->wall_ns = campaign_clock_ns() - now_ns;
+        suite_close_test(test);
+        suite_save(suite);
+        suite->on_result(suite, test);
+    }
+}

@@ -1,0 +1,1 @@
+quorate_module(survey DEPS campaign LIBS etcd_bugs)

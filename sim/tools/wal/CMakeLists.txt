@@ -1,0 +1,1 @@
+quorate_module(wal DEPS messages storage raft)

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""costs.py MEASURED: copies the times of a pool of tests, such as build/pool/slow/costs.txt, into tests/costs.txt.
+"""costs.py MEASURED...: copies the times of pools of tests, such as build/pool/slow/costs.txt, into tests/costs.txt.
 
+Tests that were not measured keep their times, and those that no longer exist are dropped.
 The times decide only when a test starts, never whether it runs.
 """
 import collections
+import functools
 import pathlib
 import sys
 
@@ -32,15 +34,29 @@ def read(file):
     return {name: Cost(float(elapsed), sum(map(float, cpu))) for name, elapsed, *cpu in rows if name != "#"}
 
 
-def record(measured):
-    """Also drops the tests that no build declares any more."""
-    declared = {line.split()[0] for file in RECORDED.parents[1].glob("build*/tests.txt") for line in file.read_text().splitlines()}
-    rows = [f"{name} {cost.elapsed:.0f} {cost.cpu:.1f}\n" for name, cost in sorted({**read(RECORDED), **read(measured)}.items())
-            if cost.elapsed >= LEAST_SECONDS and (name.partition("@")[0] in declared or name.endswith("@arm64"))]
+@functools.cache
+def declared_in(build):
+    """Returns the names of a build's tests, or None if it is not configured."""
+    file = RECORDED.parents[1] / build / "tests.txt"
+    return {line.split()[0] for line in file.read_text().splitlines()} if file.exists() else None
+
+
+def exists(title):
+    """Only the cross build declares the tests of arm64. The other builds may be outdated, and only repeat tests."""
+    name, _, variant = title.partition("@")
+    declared = declared_in("build-arm64" if variant == "arm64" else "build")
+    return declared is None or name in declared
+
+
+def record(files):
+    known = {title: cost for file in (RECORDED, *files) for title, cost in read(file).items()}
+    rows = [f"{title} {cost.elapsed:.0f} {cost.cpu:.1f}\n" for title, cost in sorted(known.items())
+            if cost.elapsed >= LEAST_SECONDS and exists(title)]
     RECORDED.write_text("# Test, elapsed seconds, CPU seconds. Written by tests/support/costs.py.\n" + "".join(rows))
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2 or not pathlib.Path(sys.argv[1]).is_file():
+    measured = [pathlib.Path(word) for word in sys.argv[1:]]
+    if not measured or not all(file.is_file() for file in measured):
         sys.exit(__doc__)
-    record(pathlib.Path(sys.argv[1]))
+    record(measured)

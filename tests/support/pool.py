@@ -3,6 +3,7 @@
 
 Tests that compute get a core each, the most expensive first. Tests on real clocks mostly wait, so they run beside them
 with a higher priority, as many at once as fit into a part of the CPUs by their measured costs (costs.py).
+A real test whose simulated twin is also in the pool checks the simulator. Those run together at the end, on idle CPUs.
 """
 import argparse
 import functools
@@ -44,12 +45,21 @@ def has_real_clocks(build, name):
     return "real" in declared_tests(build)[name][1]["LABELS"]
 
 
-def declaration(directory, known, niceness, build, name, variant=None, binaries=None):
-    """Returns the CMake commands that put one test into the pool."""
+def title_of(build, name, variant=None, binaries=None):
+    return f"{name}@{variant}" if variant else name
+
+
+def has_twin(row, rows):
+    build, name, *variant = row
+    return name.startswith("real.") and [build, "virtual" + name.removeprefix("real"), *variant] in rows
+
+
+def declaration(directory, known, niceness, after, build, name, variant=None, binaries=None):
+    """Returns the CMake commands that put one test into the pool. It starts when the tests in `after` have ended."""
     command, properties = declared_tests(build)[name]
     if command is None:
         sys.exit(f"pool: the binary of {name} is missing in {build}")
-    title = f"{name}@{variant}" if variant else name
+    title = title_of(build, name, variant)
     cost = known.get(title) or known.get(name) or costs.UNKNOWN
     cores = properties.get("PROCESSORS", 1)
     # Variants of a test in one build directory would write the same files.
@@ -62,6 +72,8 @@ def declaration(directory, known, niceness, build, name, variant=None, binaries=
         command = ["nice", "-n", niceness, *command]
         # A test that needs two cores starts first, because later two are hardly ever free at the same moment.
         properties.update(RESOURCE_GROUPS=f"cores:{cores}", COST=cost.cpu + 10000 * (cores - 1))
+    if after:
+        properties["DEPENDS"] = after
     if binaries:
         properties["ENVIRONMENT_MODIFICATION"] = f"PATH=path_list_prepend:{binaries}"
     command = costs.measuring(command, title, directory / "costs.txt")
@@ -81,9 +93,12 @@ def main():
         file.unlink(missing_ok=True)
     known = costs.read(costs.RECORDED)
     rows = [line.split("\t") for line in sys.stdin.read().splitlines()]
+    last = [row for row in rows if has_twin(row, rows)]
+    first = [row for row in rows if row not in last]
     # A low priority also yields to all other processes, which would starve the tests on a busy machine.
-    niceness = NICENESS if any(has_real_clocks(*row[:2]) for row in rows) else 0
-    tests = [declaration(directory, known, niceness, *row) for row in rows]
+    niceness = NICENESS if any(has_real_clocks(*row[:2]) for row in first) else 0
+    titles = [title_of(*row) for row in first]
+    tests = [declaration(directory, known, niceness, titles if row in last else [], *row) for row in rows]
     (directory / "CTestTestfile.cmake").write_text("".join(tests))
     cores = max(len(os.sched_getaffinity(0)), 2)
     slots = {"cores": cores, "real_time": min(cores * REAL_TIME_BUDGET, REAL_TIME_TESTS * REAL_TIME_LEAST)}

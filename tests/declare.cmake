@@ -2,11 +2,12 @@
 # `./dev test`. The job `sanitized` repeats the tests that are marked for it. The job `quick` is for tests that need
 # less than about two CPU seconds and race no real clock; `integration` has the longer ones of the same kinds.
 
-# quorate_test(NAME JOB [SANITIZED] [CORES n] [TIMEOUT seconds] COMMAND word...)
+# quorate_test(NAME JOB [SANITIZED] [REAL_CLOCKS] [CORES n] [TIMEOUT seconds] COMMAND word...)
 # Declares a test, which runs in the top folder. It needs the programs, and each target whose file COMMAND names.
-#   SANITIZED  it also runs in the builds with sanitizers or counters
-#   CORES      how many cores it keeps busy (1); tests of the job `real` get none of their own (support/pool.py)
-#   TIMEOUT    ends a test that hangs (1800)
+#   SANITIZED    it also runs in the builds with sanitizers or counters
+#   REAL_CLOCKS  it mostly waits, like the tests of the job `real`, and gets no core of its own (support/pool.py)
+#   CORES        how many cores it keeps busy (1)
+#   TIMEOUT      ends a test that hangs (1800)
 function(quorate_test name job)
     full_name(test ${name})
     declare_test(${test} ${job} ${ARGN})
@@ -17,13 +18,16 @@ endfunction()
 
 # Like quorate_test, with the test's full name.
 function(declare_test name job)
-    cmake_parse_arguments(T "SANITIZED" "CORES;TIMEOUT" "COMMAND" CORES 1 TIMEOUT 1800 ${ARGN})
+    cmake_parse_arguments(T "SANITIZED;REAL_CLOCKS" "CORES;TIMEOUT" "COMMAND" CORES 1 TIMEOUT 1800 ${ARGN})
     if(NOT PLAIN_BUILD AND NOT T_SANITIZED)
         return()
     endif()
     add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
     set_tests_properties(${name} PROPERTIES LABELS ${job} TIMEOUT ${T_TIMEOUT} PROCESSORS ${T_CORES}
                          ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+    if(T_REAL_CLOCKS)
+        set_property(TEST ${name} APPEND PROPERTY LABELS real)
+    endif()
     set_property(DIRECTORY PROPERTY COMMAND_OF_${name} ${T_COMMAND})
     string(REGEX MATCHALL "TARGET_FILE:[^>]+" targets "${T_COMMAND}")
     list(TRANSFORM targets REPLACE "TARGET_FILE:" "")

@@ -1,4 +1,4 @@
-"""The shorter procedures that `checkup` prints work on real etcd. CI runs only a variant of one; `variants` runs all:
+"""The shorter procedures that `checkup` prints work on real etcd. Most are in the job `extended`:
 maintenance.py QUORATE [--with=tls+password+status] [TEST]."""
 import json
 import pathlib

@@ -16,7 +16,8 @@ from cluster import free_ports
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import QUORATE, BaseCase
 
-# Any of tls, password and status (the checkup gets no other file), joined by +. No command is made to fail then.
+# plain, or any of tls, password and status (the checkup gets no other file), joined by +.
+# No command is made to fail then.
 VARIANT = set(sys.argv.pop(1)[len("--with="):].split("+")) if sys.argv[1:] and sys.argv[1].startswith("--with=") else set()
 # Only `./dev test --all` makes each command of a step fail. CI follows the steps once, and checkup_runbook.py interrupts them.
 FAILS_COMMANDS = "QUORATE_ALL" in os.environ and not VARIANT

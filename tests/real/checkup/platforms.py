@@ -1,5 +1,5 @@
-"""The procedures that `checkup` prints for static pods, distributions and Patroni work on real etcd. CI does not run
-these tests; `variants` does: platforms.py QUORATE [--with=tls+password+status] [TEST].
+"""The procedures that `checkup` prints for static pods, distributions and Patroni work on real etcd. They are in the
+job `extended`: platforms.py QUORATE [--with=tls+password+status] [TEST].
 
 Patroni and PostgreSQL are real. No kubelet, kubeadm, k3s, RKE or Talos runs:
 

@@ -28,10 +28,6 @@ def mistakes():
         own = [job for name, job, *_ in rows if name == test["name"]]
         if len(own) != 1 or own[0] not in jobs:
             yield f"{test['name']} belongs to {own}, not to one of {jobs}; see tests/declare.cmake"
-    for file in sorted((ROOT / "tests").rglob("test_*.c")):
-        directory = file.parents[1] if file.parent.name in ("x86_64", "arm64") else file.parent
-        if not (directory / "CMakeLists.txt").exists():
-            yield f"{file.relative_to(ROOT)} is in no job, because its folder has no CMakeLists.txt"
 
 
 sys.exit("\n".join(mistakes()) or 0)

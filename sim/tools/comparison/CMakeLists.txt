@@ -1,1 +1,1 @@
-quorate_module(comparison DEPS inputs campaign figures LIBS output report)
+quorate_module(comparison DEPS inputs pages campaign figures LIBS output report)

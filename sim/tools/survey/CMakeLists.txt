@@ -1,1 +1,1 @@
-quorate_module(survey DEPS campaign LIBS etcd_bugs)
+quorate_module(survey DEPS campaign inputs LIBS etcd_bugs)

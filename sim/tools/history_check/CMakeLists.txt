@@ -1,0 +1,1 @@
+quorate_module(history_check DEPS history journal messages LIBS clients pages)

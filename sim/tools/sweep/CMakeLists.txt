@@ -1,0 +1,1 @@
+quorate_module(sweep DEPS inputs replay)

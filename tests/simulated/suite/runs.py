@@ -110,6 +110,31 @@ class Errors(Case):
                 self.assertIn(f"quorate.yaml:{line}:", said)
                 self.assertIn(advice, said)
 
+    def test_an_error_in_one_of_several_values_has_the_line_of_that_value(self):
+        self.scenario("a")
+        self.write("etcd.yml", "snapshot-count: 100\n")
+        self.write("map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n")
+        self.write("broken.yaml", "a: [\n")
+        campaign, runbook = "on: sim:etcd; scenarios: a; ", "runbook: 'true'; "
+        # Each case has its lines between semicolons, and a comment on the line at fault.
+        for lines, option in (
+                (campaign + "flag:; - max-wals=1,max-snapshots=1; - no-such=1 #; - snapshot-count=5", "--flag"),
+                (campaign + "env:;   A: 1;   b: 2 #;   C: 3", "--env"),
+                (campaign + "app:;   a: sleep 1;   b: ./missing #;   c: sleep 1", "--app"),
+                (campaign + "manifest:; - map.yaml; - broken.yaml #; - map.yaml; namespace: a", "--manifest"),
+                (campaign + "manifest: map.yaml; image: missing #", "--image"),
+                (campaign + "start-command: sleep 1 #; flag: [max-wals=1]; grace: 1s", "--start-command"),
+                (runbook + "config-file: etcd.yml; members: 0 #", "--members"),
+                (runbook + "unit: a; other-units:; - b; - a #; - c", "--other-units"),
+                (runbook + "user: a; cert-file: /a #; date: 2027-01-01", "--cert-file")):
+            with self.subTest(lines):
+                text = "tests:\n  t:\n    " + lines.replace("; ", "\n    ")
+                self.write("quorate.yaml", text)
+                said = self.shell("quorate test --list", INVALID)
+                line = text.count("\n", 0, text.index("#")) + 1
+                self.assertIn(f"quorate.yaml:{line}:", said)
+                self.assertIn(f"{option} is written as", said)
+
     def test_an_error_leaves_no_green_result_of_an_earlier_invocation(self):
         self.scenario("a")
         self.write("quorate.yaml", "tests: {first: {scenarios: a}}")

@@ -16,12 +16,13 @@ import sys
 import tempfile
 import unittest
 
-QUORATE = str(pathlib.Path(sys.argv[1]).resolve())
-SEED = int(sys.argv[2]) if len(sys.argv) > 2 else 1
-ETCD_RUNS = int(sys.argv[3]) if len(sys.argv) > 3 else 3
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, QUORATE
+
+SEED = int(sys.argv[1]) if len(sys.argv) > 1 else 1
+ETCD_RUNS = int(sys.argv[2]) if len(sys.argv) > 2 else 3
 del sys.argv[1:]
 
-INVALID = 2
 BASE = {"version": "2", "scenario": "t", "members": "[n1, n2, n3]", "until": "1s"}
 SITES = "sites: {east: [n1], west: [n2, n3]}"
 OFTEN = "mean-every: 300ms"

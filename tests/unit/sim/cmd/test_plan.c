@@ -1,6 +1,10 @@
 /* `quorate plan`: its output, exit codes, scripts and scenarios. */
 #include "program.h"
 
+#include "support/seeds.h"
+
+#define PLAN FEWER_IF_SANITIZED("plan ", "plan --seeds 1 ")
+
 static void assert_narrow(void)
 {
     for (const char *at = output; *at != '\0';) {
@@ -16,7 +20,7 @@ static void assert_narrow(void)
 static void test_the_safest_order_is_first(void **state)
 {
     (void)state;
-    assert_int_equal(quorate("plan --members node01 'add infra2'"), 0);
+    assert_int_equal(quorate(PLAN "--members node01 'add infra2'"), 0);
     assert_says("\nA  add infra2 --auto-promote           1      1   1     0  writes continue ");
     assert_says("\nB  add infra2 --learner                1      1   1     0  writes continue ");
     assert_says("\nC  add infra2                          2      2   1    -1  STALL ");
@@ -24,16 +28,16 @@ static void test_the_safest_order_is_first(void **state)
     assert_says(
         "\nB: check that infra2 runs before `promote infra2`: a learner that is down is promoted");
     assert_narrow();
-    assert_int_equal(quorate("plan --members node01 --etcd 'add infra2'"), 0);
+    assert_int_equal(quorate(PLAN "--members node01 --etcd 'add infra2'"), 0);
     assert_says("\nA  add infra2 --learner ");
-    assert_int_equal(quorate("plan --members n1,n2,n3,n4,n5,n6,n7 'grow 9'"), 0);
+    assert_int_equal(quorate(PLAN "--members n1,n2,n3,n4,n5,n6,n7 'grow 9'"), 0);
     assert_narrow();
 }
 
 static void test_refused_changes_are_shown(void **state)
 {
     (void)state;
-    assert_int_equal(quorate("plan --members n1,n2,n3 --down n3 'replace n3 n4'"), 0);
+    assert_int_equal(quorate(PLAN "--members n1,n2,n3 --down n3 'replace n3 n4'"), 0);
     assert_says("E  add n4                     REFUSED: unhealthy cluster\n"
                 "   with --strict-reconfig-check=false:\n");
     assert_narrow();
@@ -42,7 +46,7 @@ static void test_refused_changes_are_shown(void **state)
 static void test_a_stalled_cluster_exits_1_with_cures(void **state)
 {
     (void)state;
-    assert_int_equal(quorate("plan --members node01,infra2 --unstarted infra2 'remove infra2'"), 1);
+    assert_int_equal(quorate(PLAN "--members node01,infra2 --unstarted infra2 'remove infra2'"), 1);
     assert_says("It has stalled already: 1 of 2 voters run, 2 are needed.");
     assert_says("\nStill served: serializable reads, `member list`, `snapshot save`.\n"
                 "Not served: writes, linearizable reads.\n"
@@ -51,8 +55,8 @@ static void test_a_stalled_cluster_exits_1_with_cures(void **state)
     assert_says("\n--force-new-cluster on node01 ");
     assert_says("\nNo order is safe.\n");
     assert_narrow();
-    assert_int_equal(quorate("plan --members n1,n2,n3 --down n3"), 0);
-    assert_int_equal(quorate("plan --members n1,n2,n3 --down n3 --down n2"), 1);
+    assert_int_equal(quorate(PLAN "--members n1,n2,n3 --down n3"), 0);
+    assert_int_equal(quorate(PLAN "--members n1,n2,n3 --down n3 --down n2"), 1);
 }
 
 static void test_member_list_comes_from_standard_input(void **state)
@@ -69,7 +73,7 @@ static void test_member_list_comes_from_standard_input(void **state)
 static void test_a_snapshot_is_a_cure_with_several_survivors(void **state)
 {
     (void)state;
-    assert_int_equal(quorate("plan --members a,b,c,d --down c,d --etcd --json"), 1);
+    assert_int_equal(quorate(PLAN "--members a,b,c,d --down c,d --etcd --json"), 1);
     assert_says("{\"service\":\"`snapshot save`\",\"served\":true,");
     assert_null(strstr(output, "\"works\":false"));
     assert_says("a stands for the member with the newest data");
@@ -99,9 +103,9 @@ static void test_scripts_pass_shellcheck(void **state)
     assert_int_equal(shell("grep -e '^ctl' -e ' wait_for n2' script"), 0);
     assert_string_equal(output, "ctl=${ETCDCTL:-quoratectl}\n"
                                 "    wait_for n2 'http://10.0.0.2:2380' false\n");
-    assert_int_equal(quorate("plan --members n1 --script 'add n2'"), 2);
+    assert_int_equal(quorate(PLAN "--members n1 --script 'add n2'"), 2);
     assert_says("a script needs the peer URL of n2: 'add n2=http://HOST:2380'");
-    assert_int_equal(quorate("plan --members n1 --script 'remove n1'"), 1);
+    assert_int_equal(quorate(PLAN "--members n1 --script 'remove n1'"), 1);
     assert_says("no order is safe");
 }
 

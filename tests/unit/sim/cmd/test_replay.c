@@ -3,6 +3,8 @@
 
 #include <sqlite3.h>
 
+#include "support/seeds.h"
+
 #define FALSE_HOPE                                                                             \
     "version: 1\nscenario: false-hope\nmembers: {node01: {peer: 192.168.0.61:2380}}\n"         \
     "timeline:\n"                                                                              \
@@ -11,12 +13,15 @@
     "  - {after: 100ms, ctl: put color red, expect: ok}\nuntil: 30s\n"
 #define CHURN "followers-come-and-go"
 
+/* With sanitizers, the probes send fewer requests. */
 static void run_both_seeds(void)
 {
     if (access("two.db", F_OK) != 0) {
-        assert_int_equal(quorate("run " SCENARIOS "/" CHURN ".yaml --db two.db --json"), 0);
-        assert_int_equal(quorate("run " SCENARIOS "/" CHURN ".yaml --seed 2 --db two.db --json"),
+        assert_int_equal(shell("sed 's/: 50ms/: %s/g' %s/" CHURN ".yaml >churn.yaml",
+                               FEWER_IF_SANITIZED("50ms", "400ms"), SCENARIOS),
                          0);
+        assert_int_equal(quorate("run churn.yaml --db two.db --json"), 0);
+        assert_int_equal(quorate("run churn.yaml --seed 2 --db two.db --json"), 0);
     }
 }
 

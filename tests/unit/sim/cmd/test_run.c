@@ -3,10 +3,12 @@
 
 #include <sqlite3.h>
 
+#include "support/seeds.h"
+
 static void assert_passes(const char *scenario, int seeds)
 {
     char words[512];
-    for (int seed = 1; seed <= seeds; seed++) {
+    for (int seed = 1; seed <= FEWER_IF_SANITIZED(seeds, 1 + seeds / 20); seed++) {
         snprintf(words, sizeof(words), "run %s/%s.yaml --seed %d", SCENARIOS, scenario, seed);
         int code = quorate(words);
         if (code != 0) {

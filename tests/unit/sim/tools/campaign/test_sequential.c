@@ -9,8 +9,9 @@
 #include "base/rng.h"
 #include "comparison.h"
 #include "sequential_test.h"
+#include "support/seeds.h"
 
-#define TRIES 16000
+#define TRIES FEWER_IF_SANITIZED(16000, 2000)
 
 static bool is_correlated; /* the build with the lower rate fails only if the other one does */
 

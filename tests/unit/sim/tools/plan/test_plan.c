@@ -11,6 +11,7 @@
 
 #include "plan/plan.h"
 #include "runner/runner.h"
+#include "support/seeds.h"
 
 #define SCENARIO_SEED 40 /* a seed that the plan itself does not use */
 
@@ -26,6 +27,7 @@ static struct fixture *begin(const char *members, const char *down, const char *
     struct fixture *f = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*f));
     f->pool = pool;
     plan_init(&f->plan, mem_pool_mem(pool));
+    f->plan.seeds = FEWER_IF_SANITIZED(3, 1);
     buf_init(&f->why, mem_pool_mem(pool));
     assert_int_equal(plan_take_members(&f->plan, members, &f->why), 0);
     assert_int_equal(plan_take_process(&f->plan, down, PLAN_DOWN, &f->why), 0);
@@ -219,14 +221,14 @@ static void test_scenarios_agree_with_every_cell(void **state)
                  {"n1,n2,n3,n4", "n4", "remove n1"}};
     size_t compared = 0;
     (void)state;
-    for (size_t i = 0; i < sizeof(plans) / sizeof(plans[0]); i++) {
+    for (size_t i = 0; i < FEWER_IF_SANITIZED(sizeof(plans) / sizeof(plans[0]), 2); i++) {
         struct fixture *f = make(plans[i].members, plans[i].down, "", plans[i].wish);
         for (size_t k = 0; k < f->plan.orders.count; k++) {
             compared += compare_order(f, &f->plan.orders.items[k]);
         }
         end(f);
     }
-    assert_true(compared > 50);
+    assert_true(compared > FEWER_IF_SANITIZED(50, 25));
 }
 
 /* Input ---------------------------------------------------------------------------------------- */

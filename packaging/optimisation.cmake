@@ -20,7 +20,7 @@ set(QUORATE_LIGHTLY_OPTIMISED
 function(quorate_optimise target)
     file(RELATIVE_PATH place ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     # These modules run at every event, so optimising them saves the sanitized tests more time than it takes.
-    if(QUORATE_SANITIZE AND place MATCHES "^core/|/(engine|host|net|disk|raft|oracle)$")
+    if(QUORATE_SANITIZE AND place MATCHES "^core/|/(engine|host|net|disk|invariants|oracle)$")
         target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1>)
     endif()
     if(QUORATE_OPTIMISE_ALL)

@@ -1,5 +1,5 @@
 /* Checks that a leader steps down when it receives nothing from a quorum (thesis 6.2, check-quorum;
- * always on). This needs the true state of the links, which sim/checkers/raft does not have. */
+ * always on). This needs the true state of the links, which sim/raft/invariants does not have. */
 #include "base/text.h"
 #include "impl.h"
 #include "journal/incident.h"

@@ -1,2 +1,2 @@
-quorate_module(target DEPS scenario base LIBS ctl manifest child database symbols)
+quorate_module(target DEPS scenario base LIBS ctl child database symbols)
 target_compile_definitions(target PRIVATE _GNU_SOURCE)

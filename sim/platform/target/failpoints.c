@@ -109,9 +109,6 @@ static const char *go_program_of(const char *line, struct mem *mem)
 size_t target_app_refusals(const struct app_commands *commands, const struct scenario *s,
                            struct position *first, struct buf *out)
 {
-    if (members_are_pods(&commands->member) && pods_refuse(&commands->member, s, out)) {
-        return 1;
-    }
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;
         for (size_t k = 0; k < a->who.count && a->failpoint.function != NULL; k++) {

@@ -60,8 +60,4 @@ const char *checksums_of(struct slice paths, struct mem *mem);
 /* variables.c: gives all members this variable. The texts are borrowed. */
 void variables_set(struct target *target, const char *name, const char *value, struct mem *mem);
 
-/* pod_refusals.c: appends a line and returns true if the scenario cannot run with --start-command.
- */
-bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out);
-
 #endif

@@ -2,6 +2,7 @@
  * impossible faults, and a verdict that does not blame the server for the platform. */
 #include "base/text.h"
 #include "journal/rule_results.h"
+#include "pods/pods.h"
 #include "processes/processes.h"
 #include "run.h"
 #include "simulated/simulated.h"
@@ -23,6 +24,15 @@ int run_find_target(const char *name, struct target *target, struct buf *why)
         target->lacks |= processes_check_namespaces() != 0 ? bit(CAN_FAULT_PACKETS) : 0;
     }
     return err;
+}
+
+size_t run_app_refusals(const struct app_commands *commands, const struct scenario *s,
+                        struct position *first, struct buf *out)
+{
+    if (members_are_pods(&commands->member) && pods_refuse(&commands->member, s, out)) {
+        return 1;
+    }
+    return target_app_refusals(commands, s, first, out);
 }
 
 /* Says what becomes of the size of WAL segments, for which etcd has no flag. */

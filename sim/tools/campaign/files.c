@@ -74,7 +74,7 @@ static bool can_run(struct campaign *c, const struct scenario *s, struct positio
     if (app_commands_missing(&c->options.apps, s, at, lines) > 0) {
         return false;
     }
-    if (target_app_refusals(&c->options.apps, s, at, lines) > 0) {
+    if (run_app_refusals(&c->options.apps, s, at, lines) > 0) {
         buf_add_slice(&c->lacking_failpoints, buf_slice(lines));
         return false;
     }

@@ -320,7 +320,7 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
 {
     struct buf missing = {.mem = mem};
     if (app_commands_missing(&platforms->given.apps, s, NULL, &missing) > 0 ||
-        target_app_refusals(&platforms->given.apps, s, NULL, &missing) > 0) {
+        run_app_refusals(&platforms->given.apps, s, NULL, &missing) > 0) {
         buf_add_str(&missing, "nothing was run\n");
         messages_show(messages, &missing);
         messages_blame(messages, "--holds", CULPRIT_LAST);

@@ -4,7 +4,8 @@
 structure.py symbols LIBRARY...   undefined symbols of core that are not on the lists below
 structure.py writable LIBRARY...  writable global data of core, which must not exist
 structure.py twice LIBRARY...     global names that two modules define
-structure.py lint ROOT            includes with "../", `extern` declarations in source files, and judged warnings that core lacks
+structure.py lint ROOT            libraries that use higher ones, includes with "../", `extern` declarations in source
+                                  files, and judged warnings that core lacks
 structure.py generic ROOT         names of systems and of known bugs in the generic modules of sim
 structure.py portable ROOT        registers, assembly and #ifdef of an architecture outside of its directories
 structure.py code ROOT            ways of the stub to write instructions without flushing the CPU's caches
@@ -136,7 +137,31 @@ def check_judged_warnings(root):
             yield f'{judge}: no text in core begins with {beginning}"'
 
 
+# The directories of sim, from the lowest up. A library belongs to the longest entry that its directory begins with.
+LAYERS = ("rules", "workloads", "scenario", "output/outfile", "platform", "manifest", "systemd", "raft", "journal",
+          "run", "checkers/history", "systems/etcd_api/model", "systems/etcd_api/responses", "checkers/history/clients",
+          "checkers", "diagnosis", "systems", "output", "run/runner", "tools", "cmd")
+
+
+def check_layers(root):
+    sim = pathlib.Path(root, "sim")
+    modules = {}
+    for file in sorted(sim.rglob("CMakeLists.txt")):
+        folder = file.parent.relative_to(sim).as_posix()
+        layer = max((name for name in LAYERS if f"{folder}/".startswith(f"{name}/")), key=len, default=None)
+        for name, words in re.findall(r"quorate_module\((\w+)([^)]*)\)", file.read_text(encoding="utf-8")):
+            if layer is None:
+                yield f"sim/{folder} is missing from LAYERS in structure.py"
+            else:
+                modules[name] = (folder, LAYERS.index(layer), words.split())
+    for folder, level, words in modules.values():
+        for word in words:
+            if word in modules and modules[word][1] > level:
+                yield f"sim/{folder} uses sim/{modules[word][0]}, which is above it"
+
+
 def check_lint(root):
+    yield from check_layers(root)
     yield from check_judged_warnings(root)
     for floor in ("core", "sim"):
         for folder, _, files in os.walk(os.path.join(root, floor)):
@@ -157,7 +182,7 @@ def check_lint(root):
                             yield f"{place}: core includes sim"
 
 
-GENERIC_MODULES = ("run", "checkers", "journal", "diagnosis", "output", "workloads")
+GENERIC_MODULES = ("run", "raft", "checkers", "journal", "diagnosis", "output", "workloads")
 # Patterns for code without comments and strings, each with what to write instead.
 SYSTEM_NAMES = (
     (r"\b(etcd|quorated|store)_system\b|\b\w+_is_(etcd|quorated|store)\b|\bHAS_ETCD_API\b|(->|\.)etcd\b|"
@@ -334,13 +359,15 @@ def check_self(cc):
         for module in GENERIC_MODULES:
             os.makedirs(f"{folder}/sim/{module}")
             pathlib.Path(folder, "sim", module, "x.c").write_text(PLANTED_SYSTEM_NAMES, encoding="utf-8")
+        for module, words in ("journal", "DEPS checkers"), ("checkers", "DEPS journal"):
+            pathlib.Path(folder, "sim", module, "CMakeLists.txt").write_text(f"quorate_module({module} {words})")
         os.makedirs(f"{folder}/{STUB}/arm64")
         for name in "code.c", "patch.c", "arm64/processor.c":
             pathlib.Path(folder, STUB, name).write_text(PLANTED_PATCH, encoding="utf-8")
         expected = {"portable": (check_portable(folder), 2 * 3), "code": (check_code(folder), 2 * 2 + 2),
                     "symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
                     "twice": (check_twice([library, f"{folder}/libother.a"]), 2),
-                    "lint": (check_lint(folder), 4), "generic": (check_generic(folder), 7 * len(GENERIC_MODULES)),
+                    "lint": (check_lint(folder), 5), "generic": (check_generic(folder), 7 * len(GENERIC_MODULES)),
                     "uncalled": (check_uncalled(f"{folder}/build", f"{folder}/allowed"), 2)}
         for name, (found, count) in expected.items():
             found = list(found)

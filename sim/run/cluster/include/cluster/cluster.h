@@ -4,7 +4,7 @@
  * A user of this module describes the members (struct member_spec), reads their state from the
  * structs below, and decides what happens to them. The functions here carry it out.
  * sim/run/timeline uses the module for the steps of a scenario, sim/tools/plan for membership
- * changes. Every event of a member is compared with the rules of sim/checkers/raft before it
+ * changes. Every event of a member is compared with the rules of sim/raft/invariants before it
  * changes the state.
  *
  * `struct member` is also a name in core's membership.h, so no file can include both.

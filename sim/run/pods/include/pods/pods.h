@@ -123,6 +123,10 @@ void pod_recover(struct pod *pod, bool resets_backoff);
 /* pod_set.c */
 void pods_make(struct timeline *t);
 
+/* refusals.c */
+/* Appends a line and returns true if the scenario cannot run with these pods. */
+bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out);
+
 /* variables.c */
 const char *pod_field_value(struct pod *pod, enum pod_field field);
 /* Replaces each $(NAME) of those variables, and $$ by $. */

@@ -41,6 +41,9 @@ bool run_has_processes(const struct scenario *s, const struct run_options *optio
 
 /* Like target_find, and learns what this machine lets the target's platform do. */
 int run_find_target(const char *name, struct target *target, struct buf *why) MUST_CHECK;
+/* Like target_app_refusals, and also refuses what pods cannot do. */
+size_t run_app_refusals(const struct app_commands *commands, const struct scenario *s,
+                        struct position *first, struct buf *out);
 
 /* Appends a line `PATH:LINE:COLUMN: text` to `mistakes` for each flag of the scenario that quorated
  * refuses. Returns their number. */

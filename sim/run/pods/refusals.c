@@ -1,6 +1,6 @@
 /* The parts of a scenario that need Quorate to write the command lines of members. */
-#include "impl.h"
 #include "manifest/chart.h"
+#include "pods/pods.h"
 
 static const char *find_key(const struct scenario *s)
 {

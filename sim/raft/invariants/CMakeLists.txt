@@ -1,0 +1,1 @@
+quorate_module(invariants DEPS rafthttp rules env base)

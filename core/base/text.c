@@ -52,6 +52,17 @@ const char *text_comma(size_t earlier)
     return earlier > 0 ? ", " : "";
 }
 
+bool text_add_once(struct buf *out, const char *lines)
+{
+    for (struct slice rest = buf_slice(out); rest.len > 0; (void)slice_cut(&rest, '\n')) {
+        if (slice_starts_with(rest, lines)) {
+            return false;
+        }
+    }
+    buf_add_str(out, lines);
+    return true;
+}
+
 bool text_ends_with(const char *text, const char *end)
 {
     return slice_ends_with(slice_str(text), end);

@@ -249,10 +249,10 @@ void env_observe_work(struct env *env, enum obs_work work)
     }
 }
 
-void env_observe_warning(struct env *env, const char *text, uint64_t subject)
+void env_observe_warning(struct env *env, enum log_topic topic, const char *text, uint64_t subject)
 {
     if (env->observer != NULL && env->observer->warned != NULL) {
-        env->observer->warned(env->observer, text, subject);
+        env->observer->warned(env->observer, topic, text, subject);
     }
 }
 

@@ -96,8 +96,8 @@ static void segment_gone(struct storage *s, int status)
     bool moved = s->spare == SPARE_PREPARING;
     if (status != 0) {
         s->purge_stuck = true;
-        LOG(s->env, WARN, "cannot remove an old segment", log_str("path", s->purge_path),
-            log_err(status));
+        LOG_ABOUT(s->env, WARN, ABOUT_SEGMENT_NOT_REMOVED, "cannot remove an old segment",
+                  log_str("path", s->purge_path), log_err(status));
         if (moved) {
             env_disk_remove(s->env, begin(s, spare_removed), s->spare_path);
         }
@@ -139,8 +139,9 @@ static bool prepare_spare(struct storage *s)
 static void spare_failed(struct storage *s, int status)
 {
     PROBE("storage.no_spare");
-    LOG(s->env, WARN, "cannot prepare the next segment of the log", log_str("path", s->spare_path),
-        log_err(status));
+    LOG_ABOUT(s->env, WARN, ABOUT_SEGMENT_NOT_PREPARED,
+              "cannot prepare the next segment of the log", log_str("path", s->spare_path),
+              log_err(status));
     s->spare_retry = s->tail.offset + s->segment_bytes / 8;
     if (status == ERR_NO_SPACE && s->events->space != NULL) {
         s->space_free = 0;

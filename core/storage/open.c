@@ -354,9 +354,9 @@ static void repair(struct storage *s)
         return;
     }
     PROBE("storage.rotten_entries");
-    LOG(s->env, ERROR, "records of the log are corrupt", log_str("directory", s->wal_dir),
-        log_u64("records", r->corrupt_all), log_u64("first", r->lost_first),
-        log_u64("last", r->lost_last));
+    LOG_ABOUT(s->env, ERROR, ABOUT_CORRUPT_RECORDS, "records of the log are corrupt",
+              log_str("directory", s->wal_dir), log_u64("records", r->corrupt_all),
+              log_u64("first", r->lost_first), log_u64("last", r->lost_last));
     if (r->lost_first != 0 && s->snap_newest >= r->lost_first) {
         wal_replay_forget(r, r->lost_last < s->snap_newest ? r->lost_last : s->snap_newest);
     }
@@ -373,9 +373,9 @@ static void repair(struct storage *s)
     r->lost_first = 0;
     r->lost_last = 0;
     s->recover_to = last > s->recover_to ? last : s->recover_to;
-    LOG(s->env, ERROR,
-        "entries were lost; this member does not vote until it has them again from a leader",
-        log_u64("from", s->repair_from), log_u64("through", s->recover_to));
+    LOG_ABOUT(s->env, ERROR, ABOUT_LOST_ENTRIES,
+              "entries were lost; this member does not vote until it has them again from a leader",
+              log_u64("from", s->repair_from), log_u64("through", s->recover_to));
 }
 
 /* Called when segments are missing and the snapshots are known. A snapshot that covers all entries
@@ -389,9 +389,10 @@ static void judge_gap(struct storage *s, int status)
         char name[17];
         PROBE("storage.segment_not_needed");
         fmt(name, sizeof(name), "%016llx", missing);
-        LOG(s->env, WARN, "a segment of the log is missing; a snapshot covers all of its entries",
-            log_str("directory", s->wal_dir), log_str("segment", name),
-            log_u64("snapshot", s->snap_newest));
+        LOG_ABOUT(s->env, WARN, ABOUT_MISSING_SEGMENT,
+                  "a segment of the log is missing; a snapshot covers all of its entries",
+                  log_str("directory", s->wal_dir), log_str("segment", name),
+                  log_u64("snapshot", s->snap_newest));
     } else if (status == ERR_CORRUPT) {
         PROBE("storage.segment_missing");
         fmt(s->words, sizeof(s->words),
@@ -417,8 +418,8 @@ static void snaps_found(struct storage *s, int status)
         write_boot(s);
         return;
     }
-    LOG(s->env, WARN, "cut a torn tail off the log", log_str("path", s->path),
-        log_u64("offset", end), log_u64("bytes", s->cut_bytes));
+    LOG_ABOUT(s->env, WARN, ABOUT_TORN_TAIL, "cut a torn tail off the log",
+              log_str("path", s->path), log_u64("offset", end), log_u64("bytes", s->cut_bytes));
     storage_last_segment(s)->bytes.len = (size_t)end;
     s->allocated = end;
     env_disk_truncate(s->env, storage_begin(s, tail_cut), s->file, end);

@@ -103,8 +103,9 @@ static void note_read(struct storage *s, int status)
     if (status == 0 &&
         !storage_note_read(buf_slice(&s->whole.bytes), s->env->mem, &s->place.note)) {
         PROBE("storage.note_damaged");
-        LOG(s->env, WARN, "the file that names the directory of the log is damaged",
-            log_str("directory", s->dir), log_str("file", STORAGE_NOTE));
+        LOG_ABOUT(s->env, WARN, ABOUT_DAMAGED_DIRECTORY_NOTE,
+                  "the file that names the directory of the log is damaged",
+                  log_str("directory", s->dir), log_str("file", STORAGE_NOTE));
     }
     end(s, status == ERR_NOT_FOUND ? ERR_IO : status);
 }

@@ -53,8 +53,9 @@ static void spare_removed(struct storage *s, int status)
         return;
     }
     /* Without a spare, the last segment grows until the next start. */
-    LOG(s->env, WARN, "cannot prepare the next segment of the log", log_str("path", s->spare_path),
-        log_err(status));
+    LOG_ABOUT(s->env, WARN, ABOUT_SEGMENT_NOT_PREPARED,
+              "cannot prepare the next segment of the log", log_str("path", s->spare_path),
+              log_err(status));
     s->spare_retry = UINT64_MAX;
     if (is_name_durable(s)) {
         s->after_dirs(s, 0);

@@ -166,8 +166,8 @@ static void try_ended(struct storage *s, bool sound)
         if (s->words[0] == '\0') {
             fmt(s->words, sizeof(s->words), "%s", storage_reader_words(s->boot_reader));
         }
-        LOG(s->env, WARN, "a snapshot cannot be used",
-            log_str("where", storage_reader_words(s->boot_reader)));
+        LOG_ABOUT(s->env, WARN, ABOUT_SNAPSHOT_UNUSABLE_AT_BOOT, "a snapshot cannot be used",
+                  log_str("where", storage_reader_words(s->boot_reader)));
     }
     storage_reader_close(s->boot_reader);
 }
@@ -301,8 +301,9 @@ static void purged(struct env_disk_req *req, int status)
         memmove(snap, snap + 1, (s->snap_count - at) * sizeof(*snap));
     } else {
         snap->stuck = true; /* the removal is not tried again before the next start */
-        LOG(s->env, WARN, "cannot remove an old snapshot", log_str("directory", s->snap_dir),
-            log_u64("index", s->purge_index), log_err(status));
+        LOG_ABOUT(s->env, WARN, ABOUT_SNAPSHOT_NOT_REMOVED, "cannot remove an old snapshot",
+                  log_str("directory", s->snap_dir), log_u64("index", s->purge_index),
+                  log_err(status));
     }
     if (s->state == STORAGE_CLOSING) {
         storage_close_rest(s);

@@ -255,8 +255,8 @@ static void add_warnings(struct history *h)
                       w->time_ns >= h->scene->from_ns - RECENT_NS &&
                       w->time_ns >= h->journal->zero_ns;
         /* Each end of a member and each cut causes this one. */
-        is_new = is_new && (h->scene->f->verdict == VERDICT_STALLED ||
-                            strcmp(w->text, "peer became inactive") != 0);
+        is_new =
+            is_new && (h->scene->f->verdict == VERDICT_STALLED || w->topic != ABOUT_PEER_INACTIVE);
         for (size_t k = 0; k < count; k++) {
             is_new =
                 is_new && (listed[k]->member != w->member || strcmp(listed[k]->text, w->text) != 0);
@@ -269,8 +269,7 @@ static void add_warnings(struct history *h)
             }
             buf_printf(&h->text, ": %s", w->text);
             history_note(h, CLUE_WARNINGS, w->time_ns)->routine =
-                slice_starts_with(slice_str(w->text), "alarm ") &&
-                !scene_has_clue(h->scene, CLUE_ALARMS);
+                w->topic == ABOUT_ALARM_RAISED && !scene_has_clue(h->scene, CLUE_ALARMS);
         }
     }
 }

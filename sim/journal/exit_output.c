@@ -112,7 +112,7 @@ void last_words_frames(struct slice stack, size_t most, struct buf *out)
 {
     struct frame frame;
     for (size_t i = 0; i < most && next_frame(&stack, &frame); i++) {
-        buf_add_str(out, LAST_WORDS_FRAME_LINE);
+        buf_add_str(out, "\n  " LAST_WORDS_FRAME);
         last_words_function(frame.function, out);
         buf_printf(out, " (%.*s)", (int)frame.place.len, (const char *)frame.place.ptr);
     }

@@ -1,5 +1,6 @@
 /* What a member has logged, for people: of each line the message, then its other fields. */
 #include "base/json_read.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "journal/exit_output.h"
 #include "journal/journal.h"
@@ -89,21 +90,44 @@ struct slice reason_for_end(struct slice printed)
                          SIZE_MAX);
 }
 
-static void add_crash(struct slice reason, size_t frames, struct buf *out)
+static bool is_crash(struct slice reason)
+{
+    return last_words_panic(reason).len > 0 || is_fatal_of_etcd(reason);
+}
+
+static void add_crash_message(struct slice reason, struct buf *out)
 {
     struct slice panic = last_words_panic(reason);
     struct slice first = slice_cut(&reason, '\n');
-    struct buf stack = {.mem = out->mem};
     if (is_fatal_of_etcd(first)) {
         /* The line has the fields that the message of its panic lacks. */
         buf_add_str(out, panic.len > 0 ? "panic: " : "");
         logged_line(first, out);
-        last_words_logged_stack(first, &stack);
     } else {
         buf_add_slice(out, first);
     }
-    last_words_frames(stack.len > 0 ? buf_slice(&stack) : reason, frames, out);
+}
+
+static void add_crash_frames(struct slice reason, size_t lines, struct buf *out)
+{
+    struct slice first = slice_cut(&reason, '\n');
+    struct buf stack = {.mem = out->mem};
+    if (is_fatal_of_etcd(first)) {
+        last_words_logged_stack(first, &stack);
+    }
+    last_words_frames(stack.len > 0 ? buf_slice(&stack) : reason, MIN(lines - 1, FRAMES_SHOWN),
+                      out);
     buf_fini(&stack);
+}
+
+const char *logged_stack(struct mem *mem, const struct member_view *m, size_t lines)
+{
+    struct buf out = {.mem = mem};
+    const struct slice reason = reason_for_end(slice_str(m->last_lines));
+    if (is_crash(reason)) {
+        add_crash_frames(reason, lines, &out);
+    }
+    return out.len > 0 ? buf_cstr(&out) : NULL;
 }
 
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines)
@@ -117,8 +141,9 @@ const char *logged_last(struct mem *mem, const struct member_view *m, size_t lin
         buf_add_str(&out, m->crash_message);
         return buf_cstr(&out);
     }
-    if (last_words_panic(reason).len > 0 || is_fatal_of_etcd(reason)) {
-        add_crash(reason, lines > FRAMES_SHOWN ? FRAMES_SHOWN : lines - 1, &out);
+    if (is_crash(reason)) {
+        add_crash_message(reason, &out);
+        add_crash_frames(reason, lines, &out);
         return buf_cstr(&out);
     }
     while (text.len > 0) {

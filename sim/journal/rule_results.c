@@ -297,6 +297,7 @@ struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct
         breach.place = journal_place(journal, breach.at);
     }
     describe(journal, failure, rule, &breach);
+    failure->log = breach.log;
     failure->members = breach.members;
     failure->instance = breach.instance;
     failure->key = breach.key;

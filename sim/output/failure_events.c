@@ -15,7 +15,7 @@
 static void write_ended(struct page *p, const struct ended_member *ended)
 {
     const bool has_lines =
-        *ended->last_lines != '\0' && strstr(p->d->text, ended->last_lines) == NULL;
+        *ended->last_lines != '\0' && !failure_quotes(p->d->failure, ended->last_lines);
     buf_printf(&p->text, "    %s has exited with code %d%s\n", ended->member->spec->name,
                ended->member->exit_code, has_lines ? "; its last lines:" : "");
     const size_t start = p->text.len;

@@ -500,13 +500,9 @@ static void print_warm_up(struct printing *t)
 static void add_detail(const struct printing *t, const struct row *row, struct buf *out)
 {
     const char *detail = row->detail != NULL ? row->detail : "";
-    const char *stack = row->event == ROW_SAYS_EXIT ? strstr(detail, LAST_WORDS_FRAME_LINE) : NULL;
-    const struct failure *f = stack != NULL ? journal_worst_failure(t->journal) : NULL;
-    if (f != NULL && !t->story && strstr(f->text, stack) != NULL) {
-        buf_add(out, detail, (size_t)(stack - detail));
-    } else {
-        buf_add_str(out, detail);
-    }
+    const struct failure *f = row->stack != NULL ? journal_worst_failure(t->journal) : NULL;
+    const bool is_on_page = f != NULL && !t->story && failure_quotes(f, row->stack);
+    buf_add(out, detail, strlen(detail) - (is_on_page ? strlen(row->stack) : 0));
 }
 
 void print_rows(struct printing *t)

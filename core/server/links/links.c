@@ -47,12 +47,13 @@ static enum peer_refusal judge_history(struct server *server, const struct peer_
              * look the same here. */
             links_tell_two_histories(server, hello->from, hello->epoch);
         } else {
-            LOG_REPEATED(server->env, WARN, 1, hello->from,
-                         "refused a member that came back without its log: it no longer knows its "
-                         "votes and entries; remove it (member remove), add it again (member add), "
-                         "then start it with its own data directory empty and "
-                         "--initial-cluster-state existing",
-                         log_hex("member", hello->from));
+            LOG_REPEATED_ABOUT(
+                server->env, WARN, ABOUT_PEER_LOST_LOG, 1, hello->from,
+                "refused a member that came back without its log: it no longer knows its "
+                "votes and entries; remove it (member remove), add it again (member add), "
+                "then start it with its own data directory empty and "
+                "--initial-cluster-state existing",
+                log_hex("member", hello->from));
         }
         return PEER_OTHER_LOG;
     }
@@ -90,10 +91,11 @@ static enum peer_refusal judge(struct peers *peers, const struct peer_hello *hel
     }
     if (peers_met_later(peers, hello->from, &hello->start)) {
         PROBE("server.log_went_back");
-        LOG_REPEATED(server->env, WARN, 1, hello->from,
-                     "refused a member that came back with an earlier state of its log, or runs "
-                     "twice; its own log says what to do",
-                     log_hex("member", hello->from), log_u64("boot", hello->start.boot));
+        LOG_REPEATED_ABOUT(
+            server->env, WARN, ABOUT_PEER_OUTDATED, 1, hello->from,
+            "refused a member that came back with an earlier state of its log, or runs "
+            "twice; its own log says what to do",
+            log_hex("member", hello->from), log_u64("boot", hello->start.boot));
         return PEER_WENT_BACK;
     }
     return level_accept(server, hello->from, hello->level) ? PEER_ACCEPTED : PEER_WRONG_VERSION;
@@ -168,7 +170,8 @@ static void down(struct peers *peers, member_id_t id)
 {
     struct server *server = peers->data;
     struct raft_event event = {.type = RAFT_EVENT_UNREACHABLE, .member = id};
-    LOG_REPEATED(server->env, WARN, FLAPS_TOLD, id, "peer became inactive", log_hex("peer", id));
+    LOG_REPEATED_ABOUT(server->env, WARN, ABOUT_PEER_INACTIVE, FLAPS_TOLD, id,
+                       "peer became inactive", log_hex("peer", id));
     snapshot_send_lost(server, id);
     late_drop(server, id);
     consensus_step(server, &event);

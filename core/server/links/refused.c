@@ -23,8 +23,8 @@ void links_tell_two_histories(struct server *server, member_id_t peer, uint64_t 
     const char *age = membership_epoch_is_newer(epoch, own)   ? "newer"
                       : membership_epoch_is_newer(own, epoch) ? "older"
                                                               : "as old";
-    LOG_REPEATED(
-        server->env, WARN, 1, peer,
+    LOG_REPEATED_ABOUT(
+        server->env, WARN, ABOUT_OTHER_EPOCH, 1, peer,
         "this member and a peer have different histories of the cluster and do not talk to "
         "each other: a backup was restored, or --force-new-cluster used, on some of the "
         "members only; decide which history to keep, and leave the data directories of its "

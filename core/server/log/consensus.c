@@ -264,8 +264,8 @@ void consensus_receive(struct server *server, member_id_t from, struct slice rec
     int rv = raft_message_decode(slice_from(record, 1), &server->space, &message);
     if (rv != 0 || message.from != from || message.to != server->id) {
         PROBE("server.bad_raft_record");
-        LOG_REPEATED(server->env, WARN, 1, from, "ignored a malformed record",
-                     log_hex("from", from), log_err(rv));
+        LOG_REPEATED_ABOUT(server->env, WARN, ABOUT_MALFORMED_RECORD, 1, from,
+                           "ignored a malformed record", log_hex("from", from), log_err(rv));
         return;
     }
     if (message.type == RAFT_SNAPSHOT && snapshot_offered(server, &message, record)) {

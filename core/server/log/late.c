@@ -123,7 +123,8 @@ static void entries_read(void *data, int status, const struct raft_entry *entrie
             append->message.entries = entries;
             consensus_encode(&append->message, &append->record);
         } else {
-            LOG(server->env, ERROR,
+            LOG_ABOUT(
+                server->env, ERROR, ABOUT_LOG_UNREADABLE,
                 "cannot read entries of the log again; members that lag get a snapshot instead",
                 log_u64("first", first), log_u64("last", last), log_err(status));
             free_append(server, append);

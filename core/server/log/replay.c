@@ -80,8 +80,9 @@ static void batch_read(void *data, int status, const struct raft_entry *entries)
         replay->failures = 0;
         keep_batch(server, entries);
     } else if (++replay->failures < SERVER_READ_ATTEMPTS) {
-        LOG_REPEATED(server->env, WARN, 1, 0, "cannot read entries of the log again; retrying",
-                     log_u64("first", replay->first), log_err(status));
+        LOG_REPEATED_ABOUT(server->env, WARN, ABOUT_LOG_UNREADABLE, 1, 0,
+                           "cannot read entries of the log again; retrying",
+                           log_u64("first", replay->first), log_err(status));
     } else {
         LOG(server->env, ERROR,
             "cannot read committed entries from the WAL; check the disk and start the member again",

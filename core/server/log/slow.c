@@ -72,8 +72,9 @@ void slow_disk_look(struct server *server)
     member_id_t heir = slow_disk_heir(server, 0);
     if (heir != 0) {
         PROBE("server.slow_disk_hands_on");
-        LOG(server->env, WARN, "the disk has not finished a sync in time; transferring leadership",
-            log_duration("outstanding", outstanding_ns), log_hex("to", heir));
+        LOG_ABOUT(server->env, WARN, ABOUT_SLOW_SYNC,
+                  "the disk has not finished a sync in time; transferring leadership",
+                  log_duration("outstanding", outstanding_ns), log_hex("to", heir));
         slow_disk_hand_on(server, heir);
     }
 }

@@ -60,8 +60,8 @@ static void raise_alarm(struct server *server, member_id_t member, enum alarm_ty
         }
         return;
     }
-    LOG(server->env, WARN, "alarm raised", log_hex("member", member),
-        log_str("alarm", type == ALARM_NOSPACE ? "NOSPACE" : "CORRUPT"));
+    LOG_ABOUT(server->env, WARN, ABOUT_ALARM_RAISED, "alarm raised", log_hex("member", member),
+              log_str("alarm", type == ALARM_NOSPACE ? "NOSPACE" : "CORRUPT"));
     if (member == server->id && type == ALARM_NOSPACE) {
         server->space_is_low = false;
         server->quota_reached = false;
@@ -162,7 +162,8 @@ void alarm_space(struct server *server, uint64_t free_bytes)
     bool low = free_bytes < SPACE_LOW;
     if (low && !server->space_is_low && !alarms_have(&server->alarms, server->id, ALARM_NOSPACE)) {
         PROBE("server.space_is_low");
-        LOG(server->env, WARN,
+        LOG_ABOUT(
+            server->env, WARN, ABOUT_DISK_NEARLY_FULL,
             "the disk of the log is nearly full, so puts are refused; free some space, then clear "
             "the alarm (alarm disarm)",
             log_u64("free", free_bytes), log_str("data-dir", server->config.data_dir));

@@ -36,8 +36,9 @@ static void loaded(struct server *server, int status, const struct snapshot_head
         consensus_step(server, &event);
         LOG(server->env, INFO, "loaded the keys of a snapshot", log_u64("index", head->index));
     } else if (++load->failures < SERVER_READ_ATTEMPTS) {
-        LOG_REPEATED(server->env, WARN, 1, 0, "cannot read a snapshot; retrying", log_err(status),
-                     log_str("where", words));
+        LOG_REPEATED_ABOUT(server->env, WARN, ABOUT_SNAPSHOT_UNREADABLE, 1, 0,
+                           "cannot read a snapshot; retrying", log_err(status),
+                           log_str("where", words));
         env_timer_set(server->env, &load->pause,
                       env_now_ns(server->env) + server->config.election_ns);
     } else {

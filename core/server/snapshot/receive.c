@@ -120,10 +120,10 @@ static void on_timer(struct env_timer *timer)
     }
     if (awaits_pieces(receive) && env_now_ns(server->env) - receive->heard_ns > patience) {
         PROBE("server.snapshot_sender_silent");
-        LOG_REPEATED(server->env, WARN, 1, 0, "no member sends the rest of a snapshot",
-                     log_u64("index", receive->index),
-                     log_u64("have", storage_sink_offset(receive->sink)),
-                     log_u64("of", receive->size));
+        LOG_REPEATED_ABOUT(
+            server->env, WARN, ABOUT_SNAPSHOT_SENDER_SILENT, 1, 0,
+            "no member sends the rest of a snapshot", log_u64("index", receive->index),
+            log_u64("have", storage_sink_offset(receive->sink)), log_u64("of", receive->size));
         storage_sink_abort(receive->sink);
         return;
     }
@@ -158,9 +158,10 @@ static void restored(struct server *server, int status, const struct snapshot_he
     }
     if (rv != 0) {
         PROBE("server.snapshot_refused");
-        LOG_REPEATED(server->env, ERROR, 1, receive->from,
-                     "cannot use a snapshot that was received", log_hex("from", receive->from),
-                     log_u64("index", receive->index), log_err(rv), log_str("why", words));
+        LOG_REPEATED_ABOUT(server->env, ERROR, ABOUT_RECEIVED_SNAPSHOT_UNUSABLE, 1, receive->from,
+                           "cannot use a snapshot that was received",
+                           log_hex("from", receive->from), log_u64("index", receive->index),
+                           log_err(rv), log_str("why", words));
         say_end(receive, SNAPSHOT_REFUSED);
         retire(server, mvcc);
         storage_drop_snapshot(server->storage, receive->index);
@@ -276,9 +277,10 @@ static void done(void *data, int status)
     }
     if (status != ERR_CANCELED) {
         PROBE("server.snapshot_not_received");
-        LOG_REPEATED(server->env, ERROR, 1, receive->from, "cannot receive a snapshot",
-                     log_hex("from", receive->from), log_u64("index", receive->index),
-                     log_err(status), log_str("where", words));
+        LOG_REPEATED_ABOUT(server->env, ERROR, ABOUT_SNAPSHOT_NOT_RECEIVED, 1, receive->from,
+                           "cannot receive a snapshot", log_hex("from", receive->from),
+                           log_u64("index", receive->index), log_err(status),
+                           log_str("where", words));
         say_end(receive, SNAPSHOT_REFUSED);
     }
     receive->sink = NULL;

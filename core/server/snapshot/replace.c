@@ -45,8 +45,9 @@ void snapshot_is_corrupt(struct server *server, index_t index, int err, const ch
     }
     if (!is_recent(server, snapshots->replaced_ns)) {
         PROBE("server.snapshot_replaced");
-        LOG(server->env, ERROR, "the newest snapshot is corrupt or unreadable; taking another one",
-            log_u64("index", index), log_err(err), log_str("where", where));
+        LOG_ABOUT(server->env, ERROR, ABOUT_SNAPSHOT_CORRUPT,
+                  "the newest snapshot is corrupt or unreadable; taking another one",
+                  log_u64("index", index), log_err(err), log_str("where", where));
         snapshots->replaced_ns = env_now_ns(server->env);
         snapshots->corrupt = index;
         snapshots->wanted = true;

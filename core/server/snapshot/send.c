@@ -94,9 +94,9 @@ static void on_silence(struct env_timer *timer)
         return;
     }
     PROBE("server.snapshot_receiver_silent");
-    LOG_REPEATED(send->server->env, WARN, 1, send->to,
-                 "a member that needs a snapshot does not respond", log_hex("member", send->to),
-                 log_u64("index", send->index));
+    LOG_REPEATED_ABOUT(send->server->env, WARN, ABOUT_SNAPSHOT_RECEIVER_SILENT, 1, send->to,
+                       "a member that needs a snapshot does not respond",
+                       log_hex("member", send->to), log_u64("index", send->index));
     end(send, false);
 }
 
@@ -138,9 +138,9 @@ static void opened(void *data, int status, const struct snapshot_head *head, uin
     struct send *send = data;
     if (status != 0) {
         PROBE("server.snapshot_not_sent");
-        LOG_REPEATED(send->server->env, WARN, 1, send->to, "cannot send a snapshot",
-                     log_u64("index", send->index), log_err(status),
-                     log_str("where", storage_reader_words(send->reader)));
+        LOG_REPEATED_ABOUT(send->server->env, WARN, ABOUT_SNAPSHOT_NOT_SENT, 1, send->to,
+                           "cannot send a snapshot", log_u64("index", send->index), log_err(status),
+                           log_str("where", storage_reader_words(send->reader)));
         fail(send, status);
         return;
     }
@@ -164,9 +164,9 @@ static void bytes_read(void *data, int status, uint64_t offset, struct slice byt
     send->reading = false;
     if (status != 0) {
         PROBE("server.snapshot_not_read");
-        LOG_REPEATED(send->server->env, WARN, 1, send->to, "cannot read a snapshot",
-                     log_u64("index", send->index), log_err(status),
-                     log_str("where", storage_reader_words(send->reader)));
+        LOG_REPEATED_ABOUT(send->server->env, WARN, ABOUT_SNAPSHOT_UNREADABLE, 1, send->to,
+                           "cannot read a snapshot", log_u64("index", send->index), log_err(status),
+                           log_str("where", storage_reader_words(send->reader)));
         fail(send, status);
         return;
     }

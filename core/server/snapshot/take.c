@@ -227,9 +227,10 @@ static void done(void *data, int status)
     }
     if (status != 0) {
         PROBE("server.snapshot_not_taken");
-        LOG(server->env, WARN, "could not take a snapshot; the log keeps growing",
-            log_u64("index", take->head.index), log_err(status),
-            log_str("where", storage_sink_words(take->sink)));
+        LOG_ABOUT(server->env, WARN, ABOUT_SNAPSHOT_NOT_TAKEN,
+                  "could not take a snapshot; the log keeps growing",
+                  log_u64("index", take->head.index), log_err(status),
+                  log_str("where", storage_sink_words(take->sink)));
         defragment_failed(server, take->head.index, status);
         free_take(take);
         snapshot_release(server);

@@ -106,9 +106,10 @@ static void finish(struct server *server)
     self->initial = false;
     self->checked = true;
     if (wrong != NULL) {
-        LOG(server->env, ERROR, "found different data in a peer", log_hex("peer", wrong->id),
-            log_i64("revision", self->own.revision), log_i64("compacted", self->own.compacted),
-            log_hex("hash", self->own.hash), log_hex("hash of the peer", wrong->result.hash));
+        LOG_ABOUT(server->env, ERROR, ABOUT_OTHER_DATA, "found different data in a peer",
+                  log_hex("peer", wrong->id), log_i64("revision", self->own.revision),
+                  log_i64("compacted", self->own.compacted), log_hex("hash", self->own.hash),
+                  log_hex("hash of the peer", wrong->result.hash));
     } else {
         LOG(server->env, INFO, "compared the keys with those of other members",
             log_u64("members", compared), log_i64("revision", self->own.revision));

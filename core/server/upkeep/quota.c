@@ -91,11 +91,11 @@ bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put 
         deny(call, put != NULL ? ENTRY_PUT : ENTRY_TXN, denial);
         return true;
     }
-    LOG_REPEATED(server->env, WARN, 1, 0,
-                 "the keys have reached --quota-backend-bytes, so puts are refused; delete some "
-                 "keys, compact, then clear the alarm (alarm disarm)",
-                 log_u64("size", mvcc_size(server->mvcc)),
-                 log_u64("quota", server->config.quota_bytes));
+    LOG_REPEATED_ABOUT(
+        server->env, WARN, ABOUT_QUOTA_REACHED, 1, 0,
+        "the keys have reached --quota-backend-bytes, so puts are refused; delete some "
+        "keys, compact, then clear the alarm (alarm disarm)",
+        log_u64("size", mvcc_size(server->mvcc)), log_u64("quota", server->config.quota_bytes));
     alarm_propose(server, ALARM_NOSPACE, server->id, call);
     return true;
 }

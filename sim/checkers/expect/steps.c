@@ -101,16 +101,18 @@ static void fail_step(struct journal *journal, size_t index, enum rule_name rule
     } else {
         format_expected(st->expect, &expected);
     }
-    rule_broken(journal, rule,
-                (struct breach){.at = step->at,
-                                .text = buf_cstr(&text),
-                                .expected = on_one_line(journal, buf_cstr(&expected)),
-                                .got = on_one_line(journal, st->got),
-                                .why = why_of_step(journal, st, at),
-                                .command = &step->action.ctl,
-                                .command_error = error_of_command(journal, st),
-                                .name = action_failure_name(&step->action),
-                                .origin = origin_of_step(journal, st)});
+    rule_broken(
+        journal, rule,
+        (struct breach){.at = step->at,
+                        .text = buf_cstr(&text),
+                        .expected = on_one_line(journal, buf_cstr(&expected)),
+                        .got = on_one_line(journal, st->got),
+                        .log = st->got_log != NULL ? on_one_line(journal, st->got_log) : NULL,
+                        .why = why_of_step(journal, st, at),
+                        .command = &step->action.ctl,
+                        .command_error = error_of_command(journal, st),
+                        .name = action_failure_name(&step->action),
+                        .origin = origin_of_step(journal, st)});
 }
 
 static void got_ctl(struct journal *journal, struct step_record *st, int code)
@@ -190,6 +192,7 @@ static bool start_is_met(struct journal *journal, size_t index)
     }
     const struct member_view ended = {.last_lines = log};
     const char *last = logged_last(journal->mem, &ended, PRINTED_LINES);
+    st->got_log = last;
     st->got = m->running ? text_printf(journal->mem, "still running; log \"%s\"", last)
                          : text_printf(journal->mem, "exit %d, log \"%s\"", m->exit_code, last);
     return !must_exit || scenario_compare(&e->exit, m->exit_code);

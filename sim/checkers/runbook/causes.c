@@ -89,6 +89,7 @@ static void add_unfinished(struct journal *journal, const char *text)
     const char *before = journal->runbook->unfinished;
     journal->runbook->unfinished =
         before != NULL ? text_printf(journal->mem, "%s; %s", before, text) : text;
+    journal->runbook->unfinished_caveat = before != NULL ? NULL : text;
 }
 
 void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,

@@ -19,6 +19,13 @@ struct cause {
 };
 
 /* causes.c */
+/* Returns the line for breach.log. A page repeats a line that was wrapped, so that it can be
+ * copied. */
+static inline const char *unless_wrapped(const char *line, const char *wrapped)
+{
+    return strchr(wrapped, '\n') == NULL ? line : NULL;
+}
+
 /* Applies the exemption, and adds the text to what the table shows as unfinished. */
 void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
                         const char *text);

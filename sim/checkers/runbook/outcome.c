@@ -41,19 +41,22 @@ static struct cause last_change_of(const struct journal *journal, uint64_t membe
     return last;
 }
 
-/* Returns how the first of these members that exited with an error did so; NULL: none did. */
-static const char *error_of(struct journal *journal, uint64_t members)
+/* Adds how the first of these members that exited with an error did so, if one did. */
+static struct breach with_error_of(struct journal *journal, uint64_t members, struct breach breach)
 {
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
         if ((members & ~journal->survey.running & bit(i)) != 0 && m->exit_code > 0 &&
             m->last_lines != NULL) {
-            return failure_wrapped(journal, text_printf(journal->mem, "%s exited with code %d: %s",
-                                                        m->spec->name, m->exit_code,
-                                                        logged_last(journal->mem, m, 1)));
+            const char *line = logged_last(journal->mem, m, 1);
+            breach.why =
+                failure_wrapped(journal, text_printf(journal->mem, "%s exited with code %d: %s",
+                                                     m->spec->name, m->exit_code, line));
+            breach.log = unless_wrapped(line, breach.why);
+            break;
         }
     }
-    return NULL;
+    return breach;
 }
 
 /* Returns NULL if etcd has refused no request of the runbook. */
@@ -87,12 +90,13 @@ static void fail(struct journal *journal, enum rule_name rule, const char *title
 {
     cause_blame(
         journal, rule, last_change_of(journal, remains->members),
-        (struct breach){.what = text_printf(journal->mem, "%s%s", title, buf_cstr(&remains->words)),
-                        .details = last_refusal(journal),
-                        .why = error_of(journal, remains->members),
-                        .tail = rule == RULE_RUNBOOK_SERVES ? tail_of(journal) : NULL,
-                        .members = remains->members,
-                        .origin.to_ns = journal->survey.time_ns});
+        with_error_of(journal, remains->members,
+                      (struct breach){.what = text_printf(journal->mem, "%s%s", title,
+                                                          buf_cstr(&remains->words)),
+                                      .details = last_refusal(journal),
+                                      .tail = rule == RULE_RUNBOOK_SERVES ? tail_of(journal) : NULL,
+                                      .members = remains->members,
+                                      .origin.to_ns = journal->survey.time_ns}));
 }
 
 static bool check_one_cluster(struct journal *journal)
@@ -184,11 +188,11 @@ static void check_success(struct journal *journal)
         add_removed(journal, &remains);
     }
     if (remains.words.len > 0) {
-        journal->runbook->unfinished = buf_cstr(&remains.words);
-        journal_add_caveat(journal, CAVEAT_UNFINISHED,
-                           text_printf(journal->mem, "the runbook reports success, but %s",
-                                       journal->runbook->unfinished),
-                           1);
+        struct runbook_record *record = journal->runbook;
+        record->unfinished = buf_cstr(&remains.words);
+        record->unfinished_caveat =
+            text_printf(journal->mem, "the runbook reports success, but %s", record->unfinished);
+        journal_add_caveat(journal, CAVEAT_UNFINISHED, record->unfinished_caveat, 1);
     }
     if (down != 0) {
         warn_of_unfinished(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_DOWN_BEFORE,
@@ -200,7 +204,7 @@ static void check_success(struct journal *journal)
 
 static void warn_of_error(struct journal *journal, int exit_code)
 {
-    const struct runbook_record *record = journal->runbook;
+    struct runbook_record *record = journal->runbook;
     struct remains remains = remains_of_absent(journal, 0);
     remains_add_flaws(journal, &remains);
     add_removed(journal, &remains);
@@ -210,11 +214,12 @@ static void warn_of_error(struct journal *journal, int exit_code)
                     text_printf(journal->mem, "every member serves; it got as far as command %zu",
                                 record->commands.count));
     }
-    journal->runbook->unfinished = buf_cstr(&remains.words);
+    record->unfinished = buf_cstr(&remains.words);
+    record->unfinished_caveat =
+        text_printf(journal->mem, "the runbook stopped safely with exit code %d: %s", exit_code,
+                    record->unfinished);
     rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_STOPPED_SAFELY,
-                     text_printf(journal->mem, "the runbook stopped safely with exit code %d: %s",
-                                 exit_code, record->unfinished),
-                     1);
+                     record->unfinished_caveat, 1);
 }
 
 static bool check_ends_in_time(struct journal *journal, const struct runbook_attempt *last)
@@ -248,14 +253,16 @@ static bool check_succeeds(struct journal *journal, const struct runbook_attempt
     struct remains remains = remains_of_absent(journal, 0);
     rule_broken(
         journal, RULE_RUNBOOK_SUCCEEDS,
-        (struct breach){
-            .what = text_printf(
-                journal->mem, "the runbook exits with code %d after command %zu, without any fault",
-                last->exit_code, record->commands.count),
-            .details = remains.words.len > 0 ? buf_cstr(&remains.words) : last_refusal(journal),
-            .why = error_of(journal, remains.members),
-            .tail = tail_of(journal),
-            .origin.why = "the runbook failed by itself"});
+        with_error_of(
+            journal, remains.members,
+            (struct breach){
+                .what = text_printf(
+                    journal->mem,
+                    "the runbook exits with code %d after command %zu, without any fault",
+                    last->exit_code, record->commands.count),
+                .details = remains.words.len > 0 ? buf_cstr(&remains.words) : last_refusal(journal),
+                .tail = tail_of(journal),
+                .origin.why = "the runbook failed by itself"}));
     return false;
 }
 

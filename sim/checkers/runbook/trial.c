@@ -42,8 +42,11 @@ static void fail_reboot(struct journal *journal, const struct member_reboot *reb
         [REBOOT_NOT_SERVING] = {"not-serving", "runs but does not serve", NULL}};
     struct buf why = {.mem = journal->mem};
     buf_printf(&why, "its unit is %s", reboot->unit);
+    const char *log = NULL;
     if (reboot->error != NULL) {
-        buf_printf(&why, "\n%s", failure_wrapped(journal, reboot->error));
+        const char *error = failure_wrapped(journal, reboot->error);
+        buf_printf(&why, "\n%s", error);
+        log = unless_wrapped(reboot->log, error);
     }
     if (reboot->new_settings != NULL) {
         buf_printf(&why, "\n%s",
@@ -56,6 +59,7 @@ static void fail_reboot(struct journal *journal, const struct member_reboot *reb
                                                     kinds[reboot->result].what),
                                 .details = kinds[reboot->result].advice,
                                 .why = buf_cstr(&why),
+                                .log = log,
                                 .place = kinds[reboot->result].place,
                                 .members = bit(reboot->member),
                                 .origin.why = "the machine was rebooted after the runbook"});

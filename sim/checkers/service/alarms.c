@@ -30,8 +30,7 @@ static bool lacked_space(const struct facts *facts, size_t member, int64_t time_
     const struct journal *journal = facts->journal;
     ARRAY_EACH (w, journal->warnings) {
         if (w->member == member && w->time_ns <= time_ns &&
-            (slice_starts_with(slice_str(w->text), "the keys have reached --quota") ||
-             slice_starts_with(slice_str(w->text), "the disk of the log is nearly full"))) {
+            (w->topic == ABOUT_QUOTA_REACHED || w->topic == ABOUT_DISK_NEARLY_FULL)) {
             return true;
         }
     }

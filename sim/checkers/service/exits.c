@@ -387,6 +387,7 @@ static void fail_exit(struct journal *journal, const struct member_view *m, cons
     struct failure *failure = rule_broken(journal, RULE_NODE_EXIT,
                                           (struct breach){.text = buf_cstr(&text),
                                                           .details = why,
+                                                          .log = why,
                                                           .place = buf_cstr(&name.place),
                                                           .members = bit(m->index)});
     failure->cause = failure_cause_named(slice_str(buf_cstr(&name.cause)));
@@ -449,9 +450,11 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
     } else if (!defect && is_denied_in_pod(journal, m)) {
         const char *text = text_printf(
             journal->mem, "%s starts etcd as a user who may not use its files", m->spec->name);
+        const char *error = logged_last(journal->mem, m, 1);
         rule_broken(journal, RULE_POD_SERVES,
                     (struct breach){.text = text,
-                                    .details = logged_last(journal->mem, m, 1),
+                                    .details = error,
+                                    .log = error,
                                     .place = "permissions",
                                     .members = bit(m->index)});
     } else {

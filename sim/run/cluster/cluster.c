@@ -29,7 +29,8 @@ static void on_work(struct observer *observer, enum obs_work work)
     }
 }
 
-static void on_warning(struct observer *observer, const char *text, uint64_t subject)
+static void on_warning(struct observer *observer, enum log_topic topic, const char *text,
+                       uint64_t subject)
 {
     struct member *m = container_of(observer, struct member, observer);
     struct journal *journal = m->cluster->journal;
@@ -37,6 +38,7 @@ static void on_warning(struct observer *observer, const char *text, uint64_t sub
         *PUSH(journal, journal->warnings) =
             (struct warning){.time_ns = journal_now(journal),
                              .member = m->index,
+                             .topic = topic,
                              .text = journal_shared(journal, slice_str(text)),
                              .about = subject != 0 ? journal_find_ever(journal, subject) : SIZE_MAX,
                              .had_disk_fault = member_met_disk_fault(m)};

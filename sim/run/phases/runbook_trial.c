@@ -166,8 +166,9 @@ static bool reboot(const struct phase_host *host, struct host *machine, struct m
         r->result = REBOOT_NOT_ENABLED;
     } else if (journal->exits.count > exits) {
         const char *cause = survey_hindrance(&host->timeline->members[r->member]);
+        r->log = cause != NULL ? NULL : logged_last(journal->mem, m, 1);
         r->error = text_printf(journal->mem, "etcd exits with code %d: %s", m->exit_code,
-                               cause != NULL ? cause : logged_last(journal->mem, m, 1));
+                               cause != NULL ? cause : r->log);
     } else if (r->result == REBOOT_DOWN) {
         r->error = "the unit fails before it executes etcd";
     }

@@ -62,11 +62,7 @@ static size_t tell_refusal(struct run *run, const struct member *m, const struct
         text_printf(run->journal->mem, "%s:%d:%d: quorated refuses its flags: %s%s\n", run->s->path,
                     at.line, at.column, why, help_for(run, flag, why));
     /* The same flag may apply to several members and steps: it is reported once. */
-    if (strstr(buf_cstr(out), line) != NULL) {
-        return 0;
-    }
-    buf_add_str(out, line);
-    return 1;
+    return text_add_once(out, line) ? 1 : 0;
 }
 
 static size_t try_flags(struct run *run, struct member *m, const struct action *action,

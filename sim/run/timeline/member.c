@@ -192,6 +192,7 @@ static void exited(struct timeline *t, struct member *m)
     struct row *row = journal_add_member_row(t->journal, ROW_PLAIN, ROW_SAYS_EXIT, m->index, text);
     const char *last = logged_last(t->mem, m->view, 1);
     row->detail = *why != '\0' && !repeats_exit(t->journal, m, last) ? why : NULL;
+    row->stack = row->detail != NULL ? logged_stack(t->mem, m->view, PRINTED_LINES) : NULL;
     trace_printed(t, m, slice_str(why));
     note_exit(t, m, code, *last != '\0' ? last : why);
     m->rejects_log = m->rejects_log || rejects_log(m, why);

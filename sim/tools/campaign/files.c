@@ -81,9 +81,8 @@ static bool can_run(struct campaign *c, const struct scenario *s, struct positio
     const struct refusals refusals = target_refusals(c->options.target, s, lines);
     *at = refusals.first_at;
     /* With another refusal, the scenario may be meant for a program that is not given. */
-    if (refusals.count > 0 && refusals.lacking_failpoints == refusals.count &&
-        text_find(buf_slice(&c->lacking_failpoints), buf_cstr(lines)) < 0) {
-        buf_add_slice(&c->lacking_failpoints, buf_slice(lines));
+    if (refusals.count > 0 && refusals.lacking_failpoints == refusals.count) {
+        text_add_once(&c->lacking_failpoints, buf_cstr(lines));
     }
     return refusals.count == 0;
 }

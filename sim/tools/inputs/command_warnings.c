@@ -91,9 +91,7 @@ void command_warnings(const struct scenario *cases, struct buf *out)
             if (why != NULL) {
                 buf_printf(&line, "%s:%d:%d: this command can never succeed: %s\n", s->path,
                            step->at.line, step->at.column, why);
-            }
-            if (strstr(buf_cstr(out), buf_cstr(&line)) == NULL) { /* cases share their steps */
-                buf_add_slice(out, buf_slice(&line));
+                text_add_once(out, buf_cstr(&line)); /* cases share their steps */
             }
         }
     }

@@ -135,6 +135,9 @@ void explanation_write(const struct journal *journal, struct buf *out)
 {
     write_error(journal, out);
     write_down_members(journal, out);
+    const char *own = journal->runbook->unfinished_caveat;
+    write_caveat(own != NULL ? own : "", out);
+    buf_add_u8(out, '\0');
     ARRAY_EACH (caveat, journal->caveats) {
         if (!caveat->is_routine && !caveat_is_not_done(caveat->kind)) {
             write_caveat(caveat->text, out);
@@ -158,6 +161,9 @@ void case_take_explanation(struct runbook_table *table, struct table_case *c, st
     c->error = cut_text(table->mem, rest, '\0');
     c->last_line = cut_text(table->mem, rest, '\0');
     c->down = cut_text(table->mem, rest, '\0');
+    struct slice own = slice_cut(rest, '\0');
+    own = slice_cut(&own, '\n');
+    c->own_caveat = SIZE_MAX;
     c->caveats.count = 0;
     for (struct slice lines = slice_cut(rest, '\0'); lines.len > 0;) {
         const char *text = cut_text(table->mem, &lines, '\n');
@@ -169,6 +175,7 @@ void case_take_explanation(struct runbook_table *table, struct table_case *c, st
             *ARRAY_PUSH(table->mem, table->caveats) = text;
         }
         *ARRAY_PUSH(table->mem, c->caveats) = i;
+        c->own_caveat = slice_eq_str(own, text) ? i : c->own_caveat;
     }
 }
 
@@ -176,7 +183,7 @@ void case_write_explanation(const struct table_case *c, struct buf *out)
 {
     buf_add_str(out, c->down);
     /* The reason of some failures has the last lines already. */
-    if (c->exit_code <= 0 || (*c->error != '\0' && strstr(c->text, c->error) != NULL)) {
+    if (c->exit_code <= 0 || (*c->error != '\0' && strstr(c->tail, c->error) != NULL)) {
         return;
     }
     buf_printf(out, "the runbook exited with %d", c->exit_code);
@@ -205,8 +212,7 @@ const char *table_caveat_cases(const struct runbook_table *table, size_t caveat)
     struct buf names = {.mem = table->mem};
     size_t count = 0;
     ARRAY_EACH (c, table->cases) {
-        const bool is_warning =
-            c->rating == RATING_WARNING && strstr(table->caveats.items[caveat], c->text) != NULL;
+        const bool is_warning = c->rating == RATING_WARNING && c->own_caveat == caveat;
         if (has_caveat(c, caveat) && !is_warning) {
             buf_printf(&names, "%s%s", text_comma(count++), c->name);
         }

@@ -46,11 +46,13 @@ struct table_case {
     ARRAY(size_t) bugs;       /* indexes in runbook_table.bugs */
     const char *fingerprint;  /* "": it has passed */
     const char *text;         /* the failure or the warning, in lines; "": there is none */
+    const char *tail;         /* the last lines of the runbook that `text` quotes; "": none */
     const char *culprit;      /* the text of the command at fault; "": none */
     const char *last_line;    /* that the last attempt printed, on stdout or stderr; "": none */
     const char *error;        /* of that attempt, if it has failed; "": none was found */
     const char *down; /* a line for each member that does not run at the end, with the reason */
     ARRAY(size_t) caveats; /* indexes in runbook_table.caveats */
+    size_t own_caveat;     /* the one of them that repeats its warning; SIZE_MAX: none */
     bool has_declined;     /* to begin, which fails the run but not the cell */
     int exit_code;         /* of the last attempt; -1: it has not exited */
     int64_t outage_ns;     /* the longest one of writes, or NOT_MEASURED */

@@ -77,6 +77,8 @@ static void set_failure(struct runbook_table *table, struct table_case *c,
     }
     buf_add_str(&text, failure->reason);
     c->text = buf_cstr(&text);
+    const uint32_t tail = failure->layout.tail;
+    c->tail = tail != 0 ? text_copy_slice(table->mem, reason_from(failure->reason, tail)) : "";
     c->fingerprint = text_copy(table->mem, failure->fingerprint);
 }
 
@@ -159,6 +161,7 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     case_take_explanation(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
     c->fingerprint = "";
+    c->tail = "";
     c->outage_ns = run->outcome->outage_ns;
     c->stays_down =
         run->outcome->recovery != RECOVERY_SERVES && run->outcome->recovery != RECOVERY_UNKNOWN;

@@ -100,7 +100,8 @@ static void warn_of_peer(struct engine_event *event)
 {
     struct run *run = container_of(event, struct fixture, event)->run;
     struct observer *observer = &run->timeline->members[1].observer;
-    observer->warned(observer, "peer became inactive", run->journal->members[2].id);
+    observer->warned(observer, ABOUT_PEER_INACTIVE, "peer became inactive",
+                     run->journal->members[2].id);
 }
 
 static void test_only_a_membership_change_of_an_application_explains_a_warning(void **state)

@@ -5,7 +5,7 @@ structure.py symbols LIBRARY...   undefined symbols of core that are not on the 
 structure.py writable LIBRARY...  writable global data of core, which must not exist
 structure.py twice LIBRARY...     global names that two modules define
 structure.py lint ROOT            libraries that use higher ones, includes with "../", `extern` declarations in source
-                                  files, and judged warnings that core lacks
+                                  files, and topics that no log message has
 structure.py generic ROOT         names of systems and of known bugs in the generic modules of sim
 structure.py portable ROOT        registers, assembly and #ifdef of an architecture outside of its directories
 structure.py code ROOT            ways of the stub to write instructions without flushing the CPU's caches
@@ -119,22 +119,13 @@ def check_twice(libraries):
 EXTERN_ALLOWED = re.compile(r"__(start|stop)_\w+|environ;")
 
 
-def check_judged_warnings(root):
-    """The judge knows a warning by its words, so it would silently skip one that was reworded."""
-    judge = "sim/systems/quorated/check/warnings.c"
-    sources = []
-    for folder, _, files in os.walk(os.path.join(root, "core")):
-        for file in files:
-            if file.endswith(".c"):
-                with open(os.path.join(folder, file), encoding="utf-8") as text:
-                    sources.append(re.sub(r'"\s+"', "", text.read()))
-    with open(os.path.join(root, judge), encoding="utf-8") as text:
-        beginnings = re.findall(r'^    \{("[^"]+)"', text.read(), re.MULTILINE)
-    if not beginnings:
-        yield f"{judge}: the table of warnings was not found"
-    for beginning in beginnings:
-        if not any(beginning in source for source in sources):
-            yield f'{judge}: no text in core begins with {beginning}"'
+def check_log_topics(root):
+    """A checker of warnings would silently do nothing for a topic that no message has."""
+    core = pathlib.Path(root, "core")
+    topics, used = (set(re.findall(r"\bABOUT_\w+", "".join(file.read_text(encoding="utf-8") for file in files)))
+                    for files in ([core / "env/include/env/log_topic.h"], core.rglob("*.c")))
+    for topic in sorted(topics - used - {"ABOUT_NOTHING"}):
+        yield f"core/env/include/env/log_topic.h: no message has the topic {topic}"
 
 
 # The directories of sim, from the lowest up. A library belongs to the longest entry that its directory begins with.
@@ -162,7 +153,7 @@ def check_layers(root):
 
 def check_lint(root):
     yield from check_layers(root)
-    yield from check_judged_warnings(root)
+    yield from check_log_topics(root)
     for floor in ("core", "sim"):
         for folder, _, files in os.walk(os.path.join(root, floor)):
             for file in sorted(files):
@@ -353,9 +344,8 @@ def check_self(cc):
             out.write("mem_free: it is not there\n")
         with open(source, "a", encoding="utf-8") as out:
             out.write('#include "../raft/raft.h"\nextern int x;\n#include <host/host.h>\n')
-        os.makedirs(f"{folder}/sim/systems/quorated/check")
-        with open(f"{folder}/sim/systems/quorated/check/warnings.c", "w", encoding="utf-8") as out:
-            out.write('    {"a warning that core lacks", 0},\n')
+        os.makedirs(f"{folder}/core/env/include/env")
+        pathlib.Path(folder, "core/env/include/env/log_topic.h").write_text("ABOUT_NOTHING, ABOUT_UNUSED")
         for module in GENERIC_MODULES:
             os.makedirs(f"{folder}/sim/{module}")
             pathlib.Path(folder, "sim", module, "x.c").write_text(PLANTED_SYSTEM_NAMES, encoding="utf-8")

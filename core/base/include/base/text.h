@@ -19,6 +19,9 @@ const char *text_plural(uint64_t count);
  * of items or bytes that the list already has. */
 const char *text_comma(size_t earlier);
 
+/* Appends one or more whole lines, unless `out` has them already. Returns true if they are new. */
+bool text_add_once(struct buf *out, const char *lines);
+
 bool text_ends_with(const char *text, const char *end);
 bool text_is_among(const char *text, const char *const *texts, size_t count);
 

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/slice.h"
+#include "env/log_topic.h"
 
 enum log_level {
     LOG_DEBUG,
@@ -67,21 +68,23 @@ static inline struct log_field log_duration(const char *name, int64_t ns)
 struct log_field log_err(int err);
 
 /* Passes a warning or an error to the observer, if there is one. */
-void env_observe_warning(struct env *env, const char *text, uint64_t subject);
+void env_observe_warning(struct env *env, enum log_topic topic, const char *text, uint64_t subject);
 
-static inline void env_observe_line(struct env *env, enum log_level level, const char *text,
-                                    uint64_t subject)
+static inline void env_observe_line(struct env *env, enum log_level level, enum log_topic topic,
+                                    const char *text, uint64_t subject)
 {
     if (level >= LOG_WARN) {
-        env_observe_warning(env, text, subject);
+        env_observe_warning(env, topic, text, subject);
     }
 }
 
 /* Logs a line with at least one field: LOG(env, WARN, "lost the leader", log_hex("leader", id),
- * log_u64("term", term)). The fields are evaluated only if the level is enabled. */
-#define LOG(env, LEVEL, text, ...)                                 \
+ * log_u64("term", term)). The fields are evaluated only if the level is enabled. The forms with
+ * ABOUT also tell the observer the topic of a warning or an error. */
+#define LOG(env, LEVEL, text, ...) LOG_ABOUT(env, LEVEL, ABOUT_NOTHING, text, __VA_ARGS__)
+#define LOG_ABOUT(env, LEVEL, topic, text, ...)                    \
     do {                                                           \
-        env_observe_line((env), LOG_##LEVEL, (text), 0);           \
+        env_observe_line((env), LOG_##LEVEL, (topic), (text), 0);  \
         if (LOG_##LEVEL >= (env)->log_level) {                     \
             const struct log_field log_fields_[] = {__VA_ARGS__};  \
             env_log((env), LOG_##LEVEL, (text), log_fields_,       \
@@ -93,10 +96,12 @@ static inline void env_observe_line(struct env *env, enum log_level level, const
  * lines a minute with this text and subject. The subject is a member's ID, or 0 if the other
  * side chooses it freely. The next line that is written has the number of omitted ones in the
  * field "suppressed". */
-#define LOG_REPEATED(env, LEVEL, most, subject, text, ...)                                   \
+#define LOG_REPEATED(env, LEVEL, most, subject, text, ...) \
+    LOG_REPEATED_ABOUT(env, LEVEL, ABOUT_NOTHING, most, subject, text, __VA_ARGS__)
+#define LOG_REPEATED_ABOUT(env, LEVEL, topic, most, subject, text, ...)                      \
     do {                                                                                     \
         uint64_t log_suppressed_;                                                            \
-        env_observe_line((env), LOG_##LEVEL, (text), (subject));                             \
+        env_observe_line((env), LOG_##LEVEL, (topic), (text), (subject));                    \
         if (LOG_##LEVEL >= (env)->log_level &&                                               \
             env_log_may_repeat((env), (text), (subject), (most), &log_suppressed_)) {        \
             const struct log_field log_fields_[] = {__VA_ARGS__,                             \

@@ -22,6 +22,7 @@
 
 #include "base/slice.h"
 #include "base/types.h"
+#include "env/log_topic.h"
 
 enum obs_kind {
     OBS_BOOT,      /* the node has read its disk and starts */
@@ -202,7 +203,8 @@ struct observer {
     void (*call)(struct observer *observer, const struct client_event *event);
     /* Receives the text of each warning and error, whatever the log level, and the subject of
      * LOG_REPEATED or else 0. May be NULL. */
-    void (*warned)(struct observer *observer, const char *text, uint64_t subject);
+    void (*warned)(struct observer *observer, enum log_topic topic, const char *text,
+                   uint64_t subject);
     void (*worked)(struct observer *observer, enum obs_work work); /* may be NULL */
 };
 

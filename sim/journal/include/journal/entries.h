@@ -3,6 +3,7 @@
 #define JOURNAL_ENTRIES_H
 
 #include "base/duration.h"
+#include "env/log_topic.h"
 #include "journal/call.h"
 #include "journal/member.h"
 #include "journal/summary.h"
@@ -111,6 +112,7 @@ struct row {
     const char *who;
     const char *text;
     const char *detail; /* further lines below the row; NULL: none */
+    const char *stack;  /* the end of `detail` that lists the frames of a crash; NULL: none */
     size_t op;          /* index in journal.ops of the command that the row shows; SIZE_MAX: none */
     size_t
         sample; /* ROW_ORACLE, ROW_ELECTION: index in `samples` or `elections` of the prediction */
@@ -153,6 +155,7 @@ struct role_change {
 struct warning {
     int64_t time_ns;
     size_t member;
+    enum log_topic topic;
     const char *text;
     size_t about;        /* index of the member that it is about; SIZE_MAX: none, or not known */
     bool had_disk_fault; /* its process has met a fault of its disk, or damaged data */
@@ -271,6 +274,7 @@ struct failure {
     /* As in struct breach; the first two are never NULL. */
     const char *what;
     const char *details;
+    const char *log;
     uint64_t members;
     const char *instance;
     const char *key;
@@ -293,6 +297,12 @@ struct failure {
     const struct member_view *exited; /* of a member that exited with an error: its state then */
     struct diagnosis *diagnosis;      /* belongs to diagnosis_of */
 };
+
+/* True if these lines of a member's log are among those that the failure shows. */
+static inline bool failure_quotes(const struct failure *f, const char *lines)
+{
+    return f->log != NULL && strstr(f->log, lines) != NULL;
+}
 
 enum run_phase {
     RUN_BOOTING,
@@ -330,6 +340,7 @@ struct step_record {
     bool checked;
     bool met;
     const char *got;
+    const char *got_log; /* the lines of a member's log that `got` quotes; NULL: none */
     /* What the writer of recorded runs (export_scenario.c) needs to know of a drawn step. */
     struct cue cue;
     size_t follows; /* index of the membership change that this one waited for; SIZE_MAX: none */

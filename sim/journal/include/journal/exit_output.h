@@ -7,8 +7,6 @@
 
 /* What last_words_frames writes before the name of a function. */
 #define LAST_WORDS_FRAME "in "
-/* The same with the line break and the indent before it. */
-#define LAST_WORDS_FRAME_LINE "\n  " LAST_WORDS_FRAME
 
 /* Returns the output from its first panic or fatal error of Go on; empty if it has none. */
 struct slice last_words_panic(struct slice printed);

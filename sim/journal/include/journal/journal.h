@@ -332,6 +332,8 @@ struct slice reason_for_end(struct slice printed);
 void logged_line(struct slice line, struct buf *out);
 /* Returns that reason in words, in at most so many lines; of a stack, the first functions. */
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines);
+/* Returns the end of that text that lists the functions; NULL: it has no stack. */
+const char *logged_stack(struct mem *mem, const struct member_view *m, size_t lines);
 
 /* races.c */
 /* Collects the reports of races in these lines of a member's log. */

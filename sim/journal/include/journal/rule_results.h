@@ -17,6 +17,7 @@ struct breach {
     const char *got;
     const char *why;
     const char *tail; /* the last lines of an application */
+    const char *log;  /* lines of a member's log that these parts quote; it is not added again */
     /* The parts of the fingerprint that the row leaves open. */
     const char *name;
     const char *place; /* NULL: the step or expectation at `at`, if there is one */

@@ -111,6 +111,7 @@ struct member_reboot {
     const char *skipped_unit; /* it is enabled, but Quorate cannot run it; NULL: none */
     bool had_stale_start;     /* the script's last start could not load changed files */
     const char *error;        /* of an etcd that has exited, or of its unit; NULL: none */
+    const char *log;          /* the line of that etcd which `error` quotes; NULL: none */
     const char *new_settings; /* those that only the reboot has loaded, on one line; NULL: none */
 };
 
@@ -146,7 +147,8 @@ struct runbook_record {
     bool is_backup; /* it leaves a usable backup, and does not change the cluster */
     const char
         *unfinished; /* what a runbook that has failed has left, on one line; NULL: nothing */
-    size_t culprit;  /* the number of the command that has broken a rule; 0: none */
+    const char *unfinished_caveat; /* the text of the caveat that says all of that; NULL: none */
+    size_t culprit;                /* the number of the command that has broken a rule; 0: none */
 };
 
 struct journal;

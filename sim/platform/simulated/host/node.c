@@ -59,12 +59,13 @@ static void relay_call(struct observer *observer, const struct client_event *eve
     }
 }
 
-static void relay_warning(struct observer *observer, const char *text, uint64_t subject)
+static void relay_warning(struct observer *observer, enum log_topic topic, const char *text,
+                          uint64_t subject)
 {
     struct process *process = container_of(observer, struct process, relay);
     if (process->observer->warned != NULL) {
         struct turn *before = turn_enter(NULL);
-        process->observer->warned(process->observer, text, subject);
+        process->observer->warned(process->observer, topic, text, subject);
         turn_leave(before);
     }
 }

@@ -40,6 +40,7 @@ static bool await_exit(struct auditing *a, const struct member *m, int64_t since
         breach.what =
             text_printf(journal->mem, "%s exited with code %d after SIGTERM", m->spec->name, code);
         breach.details = logged_last(a->mem, &view, PRINTED_LINES);
+        breach.log = breach.details;
     } else {
         rule_held(journal, RULE_AUDIT_STOPS);
         journal->audit.stopped |= bit(m->index);

@@ -18,38 +18,38 @@ enum cause {
 };
 
 static const struct {
-    const char *beginning;
+    enum log_topic topic;
     unsigned causes;
 } warnings[] = {
-    {"ignored a malformed record", 0},
-    {"peer became inactive", LINK | OTHER_DATA},
-    {"refused a member that came back without its log", OTHER_DATA},
-    {"refused a member that came back with an earlier state", OTHER_DATA},
-    {"this member and a peer have different histories", OTHER_DATA},
-    {"found different data in a peer", OTHER_DATA},
+    {ABOUT_MALFORMED_RECORD, 0},
+    {ABOUT_PEER_INACTIVE, LINK | OTHER_DATA},
+    {ABOUT_PEER_LOST_LOG, OTHER_DATA},
+    {ABOUT_PEER_OUTDATED, OTHER_DATA},
+    {ABOUT_OTHER_EPOCH, OTHER_DATA},
+    {ABOUT_OTHER_DATA, OTHER_DATA},
 
-    {"cut a torn tail off the log", KILLED | OWN_DISK | OTHER_DATA},
-    {"records of the log are corrupt", OWN_DISK | OTHER_DATA},
-    {"entries were lost; this member does not vote", OWN_DISK | OTHER_DATA},
-    {"a segment of the log is missing", OWN_DISK | OTHER_DATA},
-    {"the file that names the directory of the log is damaged", KILLED | OWN_DISK | OTHER_DATA},
-    {"cannot read entries of the log again", OWN_DISK},
-    {"cannot remove an old segment", OWN_DISK},
-    {"cannot prepare the next segment of the log", OWN_DISK},
-    {"the disk of the log is nearly full", ANY_DISK},
-    {"the disk has not finished a sync in time", ANY_FAULT},
+    {ABOUT_TORN_TAIL, KILLED | OWN_DISK | OTHER_DATA},
+    {ABOUT_CORRUPT_RECORDS, OWN_DISK | OTHER_DATA},
+    {ABOUT_LOST_ENTRIES, OWN_DISK | OTHER_DATA},
+    {ABOUT_MISSING_SEGMENT, OWN_DISK | OTHER_DATA},
+    {ABOUT_DAMAGED_DIRECTORY_NOTE, KILLED | OWN_DISK | OTHER_DATA},
+    {ABOUT_LOG_UNREADABLE, OWN_DISK},
+    {ABOUT_SEGMENT_NOT_REMOVED, OWN_DISK},
+    {ABOUT_SEGMENT_NOT_PREPARED, OWN_DISK},
+    {ABOUT_DISK_NEARLY_FULL, ANY_DISK},
+    {ABOUT_SLOW_SYNC, ANY_FAULT},
 
-    {"could not take a snapshot", OWN_DISK},
-    {"cannot remove an old snapshot", OWN_DISK},
-    {"cannot receive a snapshot", ANY_DISK},
-    {"cannot send a snapshot", OWN_DISK},
-    {"cannot read a snapshot", OWN_DISK},
-    {"the newest snapshot is corrupt or unreadable", OWN_DISK},
+    {ABOUT_SNAPSHOT_NOT_TAKEN, OWN_DISK},
+    {ABOUT_SNAPSHOT_NOT_REMOVED, OWN_DISK},
+    {ABOUT_SNAPSHOT_NOT_RECEIVED, ANY_DISK},
+    {ABOUT_SNAPSHOT_NOT_SENT, OWN_DISK},
+    {ABOUT_SNAPSHOT_UNREADABLE, OWN_DISK},
+    {ABOUT_SNAPSHOT_CORRUPT, OWN_DISK},
     /* A crash can leave a received snapshot that the log does not know yet. */
-    {"a snapshot cannot be used", KILLED | OWN_DISK | OTHER_DATA},
-    {"cannot use a snapshot that was received", ANY_DISK | OTHER_DATA},
-    {"no member sends the rest of a snapshot", ANY_FAULT | CHANGE},
-    {"a member that needs a snapshot does not respond", ANY_FAULT | CHANGE},
+    {ABOUT_SNAPSHOT_UNUSABLE_AT_BOOT, KILLED | OWN_DISK | OTHER_DATA},
+    {ABOUT_RECEIVED_SNAPSHOT_UNUSABLE, ANY_DISK | OTHER_DATA},
+    {ABOUT_SNAPSHOT_SENDER_SILENT, ANY_FAULT | CHANGE},
+    {ABOUT_SNAPSHOT_RECEIVER_SILENT, ANY_FAULT | CHANGE},
 };
 
 /* True if a membership change can have been applied between the times. */
@@ -147,10 +147,8 @@ void check_warnings(const struct facts *facts)
 {
     const struct journal *journal = facts->journal;
     ARRAY_EACH (w, journal->warnings) {
-        const struct slice text = slice_str(w->text);
         for (size_t k = 0; k < sizeof(warnings) / sizeof(warnings[0]); k++) {
-            if (slice_starts_with(text, warnings[k].beginning) &&
-                !check_warning(facts, w, warnings[k].causes)) {
+            if (w->topic == warnings[k].topic && !check_warning(facts, w, warnings[k].causes)) {
                 return;
             }
         }

@@ -51,6 +51,18 @@ static void test_only_whole_texts_within_the_count_are_found(void **state)
     assert_false(text_is_among("st", texts, 3));
 }
 
+static void test_only_whole_lines_count_as_repetitions(void **state)
+{
+    (void)state;
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct buf out = {.mem = mem_pool_mem(pool)};
+    assert_true(text_add_once(&out, "12: a\n"));
+    assert_true(text_add_once(&out, "2: a\n"));
+    assert_false(text_add_once(&out, "2: a\n"));
+    assert_string_equal(buf_cstr(&out), "12: a\n2: a\n");
+    mem_pool_free(pool);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -58,6 +70,7 @@ int main(void)
         cmocka_unit_test(test_copy_of_a_slice_ends_after_its_bytes),
         cmocka_unit_test(test_suffix_may_be_empty_or_the_whole_text),
         cmocka_unit_test(test_only_whole_texts_within_the_count_are_found),
+        cmocka_unit_test(test_only_whole_lines_count_as_repetitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -397,7 +397,7 @@ static void test_a_large_response_is_divided(void **state)
 
 /* Warnings --------------------------------------------------------------------------------------*/
 
-static const char *warning;
+static enum log_topic warning;
 static const char *sites = "";
 static bool is_about_unknown_id;
 
@@ -406,48 +406,50 @@ static void warn(struct engine_event *event)
 {
     struct run *run = run_of(event);
     struct observer *observer = &run->timeline->members[1].observer;
-    observer->warned(observer, warning, run->journal->members[2].id + is_about_unknown_id);
+    observer->warned(observer, warning, "a warning",
+                     run->journal->members[2].id + is_about_unknown_id);
 }
 
-static void expect_warning(const char *text, const char *step, const char *fingerprint)
+static void expect_warning(enum log_topic topic, const char *step, const char *fingerprint)
 {
     char scenario[512];
     fmt(scenario, sizeof(scenario), THREE "until: 11s\ntimeline: [{at: 0s, ctl: put a 1}, %s]\n%s",
         step, sites);
-    warning = text;
+    warning = topic;
     play_changed(scenario, 10 * SEC_NS, warn, fingerprint);
 }
 
 static void test_a_warning_needs_its_cause(void **state)
 {
     (void)state;
-    expect_warning("peer became inactive", "{at: 8s, pause: n3, for: 1s}", "");
-    expect_warning("peer became inactive", "{at: 1s, pause: n3, for: 1s}", "member/warning");
+    expect_warning(ABOUT_PEER_INACTIVE, "{at: 8s, pause: n3, for: 1s}", "");
+    expect_warning(ABOUT_PEER_INACTIVE, "{at: 1s, pause: n3, for: 1s}", "member/warning");
     BROKEN(RULE_WARNING);
-    expect_warning("a snapshot cannot be used", "{at: 1s, crash: n2, for: 1s}", "");
-    expect_warning("a snapshot cannot be used", "{at: 1s, crash: n3, for: 1s}", "member/warning");
-    expect_warning("cut a torn tail off the log", "{at: 1s, crash: n2, for: 1s}", "");
-    expect_warning("cut a torn tail off the log", "{at: 1s, crash: n3, for: 1s}", "member/warning");
-    expect_warning("ignored a malformed record", "{at: 1s, crash: n2, for: 1s}", "member/warning");
+    expect_warning(ABOUT_SNAPSHOT_UNUSABLE_AT_BOOT, "{at: 1s, crash: n2, for: 1s}", "");
+    expect_warning(ABOUT_SNAPSHOT_UNUSABLE_AT_BOOT, "{at: 1s, crash: n3, for: 1s}",
+                   "member/warning");
+    expect_warning(ABOUT_TORN_TAIL, "{at: 1s, crash: n2, for: 1s}", "");
+    expect_warning(ABOUT_TORN_TAIL, "{at: 1s, crash: n3, for: 1s}", "member/warning");
+    expect_warning(ABOUT_MALFORMED_RECORD, "{at: 1s, crash: n2, for: 1s}", "member/warning");
 }
 
 static void test_a_link_breaks_only_after_a_recent_cause_or_over_a_long_distance(void **state)
 {
     (void)state;
-#define INACTIVE   "peer became inactive"
 #define UPDATE(at) "{at: " at ", ctl: 'member update ${n1.id} --peer-urls=${n1.peer}'}"
-    expect_warning(INACTIVE, "{at: 4s, link: n2 -> n3, delay: 1ms, for: 600ms}", "");
-    expect_warning(INACTIVE, "{at: 4s, link: n2 -> n3, delay: 1ms, for: 400ms}", "member/warning");
-    expect_warning(INACTIVE, UPDATE("4600ms"), "");
-    expect_warning(INACTIVE, UPDATE("4400ms"), "member/warning");
+    expect_warning(ABOUT_PEER_INACTIVE, "{at: 4s, link: n2 -> n3, delay: 1ms, for: 600ms}", "");
+    expect_warning(ABOUT_PEER_INACTIVE, "{at: 4s, link: n2 -> n3, delay: 1ms, for: 400ms}",
+                   "member/warning");
+    expect_warning(ABOUT_PEER_INACTIVE, UPDATE("4600ms"), "");
+    expect_warning(ABOUT_PEER_INACTIVE, UPDATE("4400ms"), "member/warning");
     sites = "sites: {east: [n1, n2], west: [n3]}\nround-trip: 260ms\n";
-    expect_warning(INACTIVE, "", "");
+    expect_warning(ABOUT_PEER_INACTIVE, "", "");
     sites = "sites: {east: [n1, n2], west: [n3]}\nround-trip: 240ms\n";
-    expect_warning(INACTIVE, "", "member/warning");
+    expect_warning(ABOUT_PEER_INACTIVE, "", "member/warning");
     sites = "";
     is_about_unknown_id = true;
-    expect_warning(INACTIVE, UPDATE("1s"), "");
-    expect_warning(INACTIVE, "", "member/warning");
+    expect_warning(ABOUT_PEER_INACTIVE, UPDATE("1s"), "");
+    expect_warning(ABOUT_PEER_INACTIVE, "", "member/warning");
     is_about_unknown_id = false;
 }
 

@@ -1,0 +1,42 @@
+/* What a warning or an error of a member is about. Observers go by the topic, so that a message can
+ * be reworded freely. The log does not show it. */
+#ifndef ENV_LOG_TOPIC_H
+#define ENV_LOG_TOPIC_H
+
+enum log_topic {
+    ABOUT_NOTHING, /* that an observer tells apart */
+    /* Peers */
+    ABOUT_MALFORMED_RECORD,
+    ABOUT_PEER_INACTIVE,
+    ABOUT_PEER_LOST_LOG,
+    ABOUT_PEER_OUTDATED,
+    ABOUT_OTHER_EPOCH,
+    ABOUT_OTHER_DATA,
+    /* The log */
+    ABOUT_TORN_TAIL,
+    ABOUT_CORRUPT_RECORDS,
+    ABOUT_LOST_ENTRIES,
+    ABOUT_MISSING_SEGMENT,
+    ABOUT_DAMAGED_DIRECTORY_NOTE,
+    ABOUT_LOG_UNREADABLE,
+    ABOUT_SEGMENT_NOT_REMOVED,
+    ABOUT_SEGMENT_NOT_PREPARED,
+    ABOUT_SLOW_SYNC,
+    /* Space and alarms */
+    ABOUT_DISK_NEARLY_FULL,
+    ABOUT_QUOTA_REACHED,
+    ABOUT_ALARM_RAISED,
+    /* Snapshots */
+    ABOUT_SNAPSHOT_NOT_TAKEN,
+    ABOUT_SNAPSHOT_NOT_REMOVED,
+    ABOUT_SNAPSHOT_NOT_RECEIVED,
+    ABOUT_SNAPSHOT_NOT_SENT,
+    ABOUT_SNAPSHOT_UNREADABLE,
+    ABOUT_SNAPSHOT_CORRUPT,
+    ABOUT_SNAPSHOT_UNUSABLE_AT_BOOT,
+    ABOUT_RECEIVED_SNAPSHOT_UNUSABLE,
+    ABOUT_SNAPSHOT_SENDER_SILENT,
+    ABOUT_SNAPSHOT_RECEIVER_SILENT,
+};
+
+#endif

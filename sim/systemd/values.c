@@ -5,12 +5,12 @@
 
 #include "base/duration.h"
 #include "base/macros.h"
-#include "base/text.h"
+#include "impl.h"
 
 #define TIME_SPAN_MAX_NS (INT64_MAX / 8)
 #define PERCENT_MIN      10 /* of the machine's memory or tasks */
 
-static bool systemd_list_has(const char *list, const char *word)
+bool systemd_list_has(const char *list, const char *word)
 {
     for (struct slice rest = slice_str(list); rest.len > 0;) {
         if (slice_eq_str(slice_cut(&rest, ' '), word)) {

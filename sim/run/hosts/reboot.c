@@ -27,8 +27,8 @@ bool reboot_had_stale_start(const struct host *host)
 bool reboot_runs_hooks(const struct host *host)
 {
     size_t commands = 0;
-    for (size_t i = 0; i < COUNT(host->member_unit->file.commands); i++) {
-        commands += host->member_unit->file.commands[i].count;
+    for (size_t i = 0; i < UNIT_COMMAND_PHASES; i++) {
+        commands += host->member_unit->file.content.commands[i].count;
     }
     return commands > 1;
 }

@@ -65,6 +65,7 @@ static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
     u->has_stale_start = warn_of_changes(c, u) || (job == JOB_START && u->phase == UNIT_RUNNING);
     const char *problem = job != JOB_STOP ? unit_start_problem(u) : NULL;
     if (problem != NULL) {
+        unit_report_problems(u, &u->file.content.problems);
         complain(
             c, 1,
             text_printf(u->host->journal->mem, "Failed to %s %s: %s\n", c->verb, u->name, problem));

@@ -167,18 +167,18 @@ static void enter(struct unit *u, enum unit_phase phase)
 /* Starts the next command of the phase. Returns false if there is none, or if it has failed. */
 static bool spawn_next(struct unit *u)
 {
+    const struct systemd_commands *commands = &u->file.content.commands[u->phase];
     if (u->phase == UNIT_START_PRE && !u->is_prepared) {
         u->is_prepared = true;
         if (unit_spawn_preparation(u)) {
             return true;
         }
     }
-    if (u->next_command >= u->file.commands[u->phase].count) {
+    if (u->next_command >= commands->count) {
         fail(u, u->phase == UNIT_START ? RESULT_RESOURCES : RESULT_SUCCESS);
         return false;
     }
-    const enum unit_result result =
-        unit_spawn(u, u->file.commands[u->phase].items[u->next_command++]);
+    const enum unit_result result = unit_spawn(u, &commands->items[u->next_command++]);
     fail(u, result);
     return result == RESULT_SUCCESS;
 }
@@ -191,6 +191,7 @@ static void begin_start(struct unit *u)
         u->limit_count = 0;
     }
     unit_log(u, "Starting %s - %s...", u->name, u->file.description);
+    unit_report_problems(u, &u->file.content.problems);
     u->is_loaded = true;
     u->is_kept_down = false;
     u->result = RESULT_SUCCESS;
@@ -365,6 +366,7 @@ static void advance(const struct unit *changed)
 static bool may_start(struct unit *u)
 {
     if (u->file.unsupported != NULL) {
+        unit_report_problems(u, &u->file.content.problems);
         host_refuse(u->host,
                     text_printf(u->host->journal->mem, "Quorate does not support `%s` in %s",
                                 u->file.unsupported, u->name));

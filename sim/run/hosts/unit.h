@@ -1,24 +1,24 @@
-/* The services of systemd (systemd.service(5)) on one machine.
+/* The services of systemd (systemd.service(5)) on one machine. sim/systemd reads their files.
  *
- *   unit.c               states and jobs           unit_file.c       finds and reads the files
- *   unit_dependencies.c  jobs of related units     unit_keys.c       what each key means
- *   unit_process.c       sets up a command         unit_variables.c  environment files
- *   unit_sandbox.c       the paths it may use      unit_links.c      names, and enabled units
- *   unit_status.c        what systemctl prints
+ *   unit.c               states and jobs           unit_file.c    finds the files
+ *   unit_dependencies.c  jobs of related units     unit_keys.c    which keys are supported
+ *   unit_process.c       sets up a command         unit_links.c   names, and enabled units
+ *   unit_sandbox.c       the paths it may use      unit_status.c  what systemctl prints
  */
 #ifndef HOSTS_UNIT_H
 #define HOSTS_UNIT_H
 
 #include "impl.h"
+#include "systemd/unit.h"
 
 #define UNIT_ADMIN_DIRECTORY "/etc/systemd/system"
 
 /* The first four run the commands of ExecStartPre, ExecStart, ExecStartPost and ExecStop. */
 enum unit_phase {
-    UNIT_START_PRE,
-    UNIT_START,
-    UNIT_START_POST,
-    UNIT_STOP,
+    UNIT_START_PRE = SYSTEMD_START_PRE,
+    UNIT_START = SYSTEMD_START,
+    UNIT_START_POST = SYSTEMD_START_POST,
+    UNIT_STOP = SYSTEMD_STOP,
     UNIT_RUNNING,
     UNIT_SIGTERM,
     UNIT_SIGKILL,
@@ -51,13 +51,10 @@ struct unit_file {
     const char *type;
     const char *restart;
     const char *user;
-    struct words settings; /* KEY=VALUE, for unit_setting */
+    struct systemd_unit content;
     bool is_masked;
     bool is_bad;             /* systemd would not load it */
     const char *unsupported; /* the first line that is; NULL: none */
-    struct words commands[UNIT_COMMAND_PHASES];
-    struct words vars;
-    struct words var_files;
     int64_t restart_ns;
     int64_t start_ns; /* the timeouts; INT64_MAX: none */
     int64_t stop_ns;
@@ -133,30 +130,18 @@ extern const char *const unit_directories[]; /* in the order of their priority, 
 struct words unit_files_list(struct host *host, const char *below);
 
 /* unit_keys.c */
-/* Takes a line. `value` is NULL if it cannot be read. Returns false if the line is not supported.
- */
-bool unit_key_read(struct journal *journal, struct unit_file *file, const char *section,
-                   const char *name, const char *value);
-/* To be called after the last line. */
+/* Sets the fields that follow from file->content. */
 void unit_keys_finish(struct journal *journal, struct unit_file *file);
+/* Tells the user about each line that systemd ignores or rejects. */
+void unit_report_problems(const struct unit *u, const struct systemd_problems *problems);
 const char *unit_setting(const struct unit_file *file, const char *key, const char *otherwise);
 bool unit_setting_is(const struct unit_file *file, const char *key, const char *values);
 struct words unit_setting_words(struct mem *mem, const struct unit_file *file, const char *key);
 
-/* unit_variables.c */
-/* Adds the variables of the unit. Returns false if a file that it requires is missing. */
-bool unit_file_add_vars(struct host *host, const struct unit_file *file, struct words *vars);
-/* Splits a value with quotes and the escapes of C. Returns false for an open quote or a numeric
- * escape. */
-bool unit_words_split(struct mem *mem, const char *text, struct words *words);
-/* Splits a line such as that of ExecStart, and substitutes its variables. */
-void unit_command_split(struct mem *mem, const char *line, const char *const *vars,
-                        struct words *args, bool *may_fail);
-
 /* unit_process.c */
 /* Starts a command as u->main in UNIT_START, and otherwise as u->control. Returns the result with
  * which it fails at once. */
-enum unit_result unit_spawn(struct unit *u, const char *line);
+enum unit_result unit_spawn(struct unit *u, const struct systemd_command *line);
 /* Start a control process that makes the unit's directories, or removes its runtime files. They
  * return false if there is nothing to do. */
 bool unit_spawn_preparation(struct unit *u);

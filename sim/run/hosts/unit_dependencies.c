@@ -1,5 +1,6 @@
 /* How the job of one service affects others (systemd.unit(5)). */
 #include "base/each.h"
+#include "base/fmt.h"
 #include "base/text.h"
 #include "unit.h"
 
@@ -13,8 +14,10 @@
 bool unit_refers_to(const struct unit *u, const char *keys, const struct unit *other)
 {
     for (struct slice rest = slice_str(keys); rest.len > 0 && u != other;) {
-        const char *names = vars_get(u->file.settings.items, slice_cut(&rest, ' '));
-        if (names != NULL && word_is_in(other->name, names)) {
+        char key[16];
+        const struct slice name = slice_cut(&rest, ' ');
+        fmt(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.ptr);
+        if (word_is_in(other->name, unit_setting(&u->file, key, ""))) {
             return true;
         }
     }

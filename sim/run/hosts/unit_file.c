@@ -1,7 +1,6 @@
-/* Finds and reads the files of a unit (systemd.syntax(7), systemd.unit(5)). */
+/* Finds the files of a unit (systemd.unit(5)). */
 #include "base/each.h"
 #include "base/text.h"
-#include "systemd/syntax.h"
 #include "unit.h"
 
 /* On most systems /lib is a link to /usr/lib. */
@@ -15,59 +14,21 @@ struct reading {
     struct buf text;
 };
 
-/* Returns NULL if the value has a specifier that is not supported. */
-static const char *with_specifiers(const struct reading *r, struct slice value)
-{
-    struct buf text = {.mem = r->host->mem};
-    const char *host = r->host->machine->name;
-    for (size_t i = 0; i < value.len; i++) {
-        if (value.ptr[i] != '%' || i + 1 == value.len) {
-            buf_add_u8(&text, value.ptr[i]);
-            continue;
-        }
-        switch (value.ptr[++i]) {
-        case '%': buf_add_u8(&text, '%'); break;
-        case 'H': buf_add_str(&text, host); break;
-        case 'l': buf_add(&text, host, strcspn(host, ".")); break;
-        case 'n': buf_add_str(&text, r->name); break;
-        case 'N':
-        case 'p': buf_add(&text, r->name, (size_t)(strrchr(r->name, '.') - r->name)); break;
-        default: buf_fini(&text); return NULL;
-        }
-    }
-    return buf_cstr(&text);
-}
-
 /* Returns false if there is no such file. */
 static bool read_file(struct reading *r, const char *path)
 {
-    struct journal *journal = r->host->journal;
-    struct buf content = {.mem = journal->mem};
-    struct buf buffer = {.mem = journal->mem};
-    const char *section = "";
+    struct buf content = {.mem = r->host->mem};
     const bool is_null = strcmp(files_resolve(r->host, path), "/dev/null") == 0;
     const bool exists = is_null || agent_read_file(r->host->init, path, &content) == 0;
     if (exists) {
-        r->file->is_masked |= r->text.len == 0 && content.len == 0;
-        buf_printf(&r->text, "%s# %s\n%s", r->text.len > 0 ? "\n" : "", path, buf_cstr(&content));
-    }
-    for (struct slice rest = buf_slice(&content); rest.len > 0;) {
-        const struct slice line = systemd_next_line(&rest, &buffer);
-        struct slice value = line;
-        if (slice_starts_with(line, "[")) {
-            section = journal_shared(journal, line);
-            r->file->is_bad |= !text_ends_with(section, "]");
-        } else if (slice_find(line, '=') > 0) {
-            const char *key = journal_shared(journal, text_trim(slice_cut(&value, '=')));
-            if (!unit_key_read(journal, r->file, section, key,
-                               with_specifiers(r, text_trim(value))) &&
-                r->file->unsupported == NULL) {
-                r->file->unsupported = journal_shared(journal, line);
-            }
-        }
+        const bool is_drop_in = r->text.len > 0;
+        r->file->is_masked |= !is_drop_in && content.len == 0;
+        buf_printf(&r->text, "%s# %s\n%s", is_drop_in ? "\n" : "", path, buf_cstr(&content));
+        systemd_unit_add(&r->file->content, &(struct systemd_file){.start = {path, 1},
+                                                                   .text = buf_slice(&content),
+                                                                   .is_drop_in = is_drop_in});
     }
     buf_fini(&content);
-    buf_fini(&buffer);
     return exists;
 }
 
@@ -111,14 +72,16 @@ static void read_links(struct reading *r, const char *suffix, const char *key)
     const struct words names =
         unit_files_list(r->host, text_printf(journal->mem, "/%s%s", r->name, suffix));
     ARRAY_EACH (name, names) {
-        (void)unit_key_read(journal, r->file, "[Unit]", key, *name);
+        const char *line = text_printf(journal->mem, "[Unit]\n%s=%s", key, *name);
+        systemd_unit_add(&r->file->content,
+                         &(struct systemd_file){.start = {*name, 0}, .text = slice_str(line)});
     }
 }
 
 void unit_file_read(struct host *host, const char *name, struct unit_file *file)
 {
     struct reading r = {host, name, file, {.mem = host->mem}};
-    *file = (struct unit_file){0};
+    *file = (struct unit_file){.content = {host->mem, name, .host = host->machine->name}};
     file->path = read_first(&r, name);
     if (file->path != NULL && !file->is_masked) {
         read_drop_ins(&r);

@@ -160,6 +160,67 @@ bool unit_spawn_cleanup(struct unit *u, bool restarts)
 
 /* A command -------------------------------------------------------------------------------------*/
 
+/* Adds those of Environment and EnvironmentFile. Returns false if a required file is unreadable. */
+static bool add_unit_vars(const struct unit *u, struct words *vars)
+{
+    struct mem *mem = u->host->mem;
+    struct systemd_variables variables = {0};
+    ARRAY_EACH (variable, u->file.content.variables) {
+        *ARRAY_PUSH(mem, variables) = *variable;
+    }
+    ARRAY_EACH (file, u->file.content.variable_files) {
+        const bool is_optional = *file->text == '-';
+        const char *path = is_optional ? file->text + 1 : file->text;
+        struct systemd_problems problems = {0};
+        struct buf text = {.mem = mem};
+        const bool is_read =
+            agent_read_file(u->host->init, path, &text) == 0 &&
+            systemd_variables_read(mem, &variables, path, buf_slice(&text), &problems);
+        buf_fini(&text);
+        unit_report_problems(u, &problems);
+        if (!is_read && !is_optional) {
+            return false;
+        }
+    }
+    ARRAY_EACH (variable, variables) {
+        vars_put(mem, vars, variable->name, variable->value);
+    }
+    return true;
+}
+
+static void remove_unset(const struct unit *u, struct words *vars)
+{
+    struct words kept = {0};
+    ARRAY_EACH (var, *vars) {
+        const size_t len = strcspn(*var, "=");
+        if (!systemd_unit_unsets(&u->file.content, slice_of(*var, len), *var + len + 1)) {
+            words_add(u->host->mem, &kept, *var);
+        }
+    }
+    *vars = kept;
+}
+
+static const char *value_of(const void *vars, struct slice name)
+{
+    const char *value = vars_get(((const struct words *)vars)->items, name);
+    return value != NULL ? value : "";
+}
+
+/* Returns no words if they are too long. */
+static struct words args_of(struct mem *mem, const struct systemd_command *line,
+                            const struct words *vars)
+{
+    struct systemd_words expanded = {0};
+    struct words args = {0};
+    if (systemd_command_expand(mem, line, (struct systemd_expansion){value_of, vars}, &expanded)) {
+        words_add(mem, &args, line->program.text);
+        for (size_t i = 1; i < expanded.count; i++) {
+            words_add(mem, &args, expanded.items[i].text);
+        }
+    }
+    return args;
+}
+
 /* Returns false if an environment file is missing. */
 static bool add_vars(const struct unit *u, struct account account, struct words *vars)
 {
@@ -178,7 +239,7 @@ static bool add_vars(const struct unit *u, struct account account, struct words 
                      scenario_replace(mem, words_join(mem, paths.items), " /", ":/"));
         }
     }
-    return unit_file_add_vars(u->host, &u->file, vars);
+    return add_unit_vars(u, vars);
 }
 
 /* Returns the variables with PATH and those that programs need in the simulator. */
@@ -270,34 +331,35 @@ static int early_exit_code(struct unit *u, const char *program, bool has_sandbox
     return 0;
 }
 
-enum unit_result unit_spawn(struct unit *u, const char *line)
+enum unit_result unit_spawn(struct unit *u, const struct systemd_command *line)
 {
     struct host *host = u->host;
     const bool is_main = u->phase == UNIT_START;
-    const size_t prefix = strspn(line, "-+!");
-    const bool has_sandbox = memchr(line, '+', prefix) == NULL &&
+    const bool has_sandbox = !line->is_privileged &&
                              (is_main || !unit_setting_is(&u->file, "PermissionsStartOnly", "yes"));
     const struct account account = account_of(u);
     struct words own = {0};
-    struct words args = {0};
     if (!add_vars(u, account, &own)) {
         unit_log(u, "%s: Failed to load environment files: No such file or directory", u->name);
         return RESULT_RESOURCES;
     }
     redirect_log(host->mem, &own);
-    const struct words vars = with_machine_vars(host, &own);
-    unit_command_split(host->mem, line, vars.items, &args,
-                       is_main ? &u->main_may_fail : &u->control_may_fail);
+    struct words vars = with_machine_vars(host, &own);
+    remove_unset(u, &own);
+    remove_unset(u, &vars);
+    struct words args = args_of(host->mem, line, &vars);
     redirect_log(host->mem, &args);
-    const char *name = path_last_name(args.items[0]);
-    const int code = early_exit_code(u, args.items[0], has_sandbox);
+    *(is_main ? &u->main_may_fail : &u->control_may_fail) = line->may_fail;
+    const char *name = path_last_name(line->program.text);
+    const int code =
+        args.count > 0 ? early_exit_code(u, line->program.text, has_sandbox) : AGENT_NO_EXEC;
     if (code != 0 && is_main && strcmp(u->file.type, "exec") == 0) {
         u->main_code = code;
         return RESULT_EXIT_CODE;
     }
     const char *const exits[] = {"/bin/sh", "-c", text_printf(host->journal->mem, "exit %d", code),
                                  NULL};
-    const bool has_account = has_sandbox && memchr(line, '!', prefix) == NULL;
+    const bool has_account = has_sandbox && !line->runs_as_root;
     struct sandbox sandbox = unit_sandbox_for(has_sandbox ? u : NULL, has_account ? account.id : 0);
     if (has_account) {
         add_groups(u, account, &sandbox);
@@ -308,7 +370,7 @@ enum unit_result unit_spawn(struct unit *u, const char *line)
     /* The simulator gives a member its own variables, such as GODEBUG for `gc: rare`. */
     const struct agent_command command = {
         .args = code != 0 ? exits : args.items,
-        .vars = strcmp(args.items[0], ETCD_PATH) == 0 ? own.items : vars.items,
+        .vars = strcmp(line->program.text, ETCD_PATH) == 0 ? own.items : vars.items,
         .directory = working_directory(u, account),
         .user = sandbox.user};
     u->sources[is_main ? 0 : 1] =

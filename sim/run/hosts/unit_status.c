@@ -90,15 +90,27 @@ void unit_add_status(const struct unit *u, uint64_t lines, struct buf *out)
 
 static const char *start_property(const struct unit *u)
 {
-    struct journal *journal = u->host->journal;
-    const char *line = words_join(journal->mem, u->file.commands[UNIT_START].items);
+    struct mem *mem = u->host->mem;
+    const struct systemd_commands *commands = &u->file.content.commands[UNIT_START];
     struct words args = {0};
-    (void)words_add_split(journal->mem, slice_str(line + strspn(line, "-+!")), &args);
-    return args.count == 0
-               ? ""
-               : text_printf(journal->mem, "{ path=%s ; argv[]=%s ; ignore_errors=%s ; pid=%d }",
-                             args.items[0], words_join(journal->mem, args.items),
-                             *line == '-' ? "yes" : "no", u->group);
+    if (commands->count == 0) {
+        return "";
+    }
+    ARRAY_EACH (arg, commands->items[0].args) {
+        words_add(mem, &args, arg->text);
+    }
+    return text_printf(mem, "{ path=%s ; argv[]=%s ; ignore_errors=%s ; pid=%d }",
+                       commands->items[0].program.text, words_join(mem, args.items),
+                       commands->items[0].may_fail ? "yes" : "no", u->group);
+}
+
+static const char *variables_property(const struct unit *u)
+{
+    struct words vars = {0};
+    ARRAY_EACH (variable, u->file.content.variables) {
+        vars_put(u->host->mem, &vars, variable->name, variable->value);
+    }
+    return words_join(u->host->mem, vars.items);
 }
 
 /* Each file has a line of its own. */
@@ -106,9 +118,9 @@ static const char *files_property(const struct unit *u, bool only_values)
 {
     struct buf text = {.mem = u->host->mem};
     const char *between = only_values ? "\n" : "\nEnvironmentFiles=";
-    ARRAY_EACH (path, u->file.var_files) {
+    ARRAY_EACH (path, u->file.content.variable_files) {
         buf_printf(&text, "%s%s (ignore_errors=%s)", text.len > 0 ? between : "",
-                   *path + strspn(*path, "-"), **path == '-' ? "yes" : "no");
+                   path->text + strspn(path->text, "-"), *path->text == '-' ? "yes" : "no");
     }
     return buf_cstr(&text);
 }
@@ -126,7 +138,7 @@ const char *unit_add_properties(const struct unit *u, const char *wanted, bool o
         {"ExecMainPID", text_printf(journal->mem, "%d", u->group)},
         {"ExecMainStatus", text_printf(journal->mem, "%d", MAX(u->main_code, -u->main_code))},
         {"ExecStart", start_property(u)},
-        {"Environment", words_join(journal->mem, u->file.vars.items)},
+        {"Environment", variables_property(u)},
         {"EnvironmentFiles", files_property(u, only_values)},
         {"UMask", text_printf(journal->mem, "%04o", unit_umask(u))},
         {"WorkingDirectory", unit_setting(&u->file, "WorkingDirectory", "")},

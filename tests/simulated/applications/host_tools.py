@@ -140,10 +140,22 @@ class Keys(Case):
         self.assertIn("serves only its own machine", self.quorate(
             "runbook", "--from=empty", "--members=1", "--faults=none", "--", "ssh", "n1", script, code=UNDECIDED))
 
+    def test_an_ignored_line_is_named_and_has_no_effect(self):
+        said = check(self, UNITS + r"""
+            ssh n2 'printf "B=2\nexport C=3\n" >/etc/a.env'
+            unit a 'Environment=A=1 D=4\nEnvironmentFile=/etc/a.env\nUnsetEnvironment=D\nExecStartPre=:sh -c "echo ${A}$B$C$D$E."
+                [Install]\nEnvironment=E=5'
+            is 0 '12.' ssh n2 'systemctl start a; journalctl -t sh -o cat'
+            """)
+        for text in "/etc/systemd/system/a.service:8: systemd ignores this: Environment belongs", "/etc/a.env:2: systemd":
+            self.assertIn(text, " ".join(said.split()))
+
     def test_what_is_not_supported_is_named(self):
         for script, text in ((r"drop '[Unit]\nRequires=docker.service'", "requires docker.service"),
                              ("drop LimitNOFILE=20", "`LimitNOFILE=20`"),
                              ("drop PrivateNetwork=true", "`PrivateNetwork=yes`"),
+                             ("drop Environment=A=%m", "`Environment=A=%m`"),
+                             ("drop Enviroment=A=1", "own.conf:2: systemd ignores this: systemd has no key Enviroment"),
                              ("drop Group=none", "no such group"),
                              (r"drop 'PrivateTmp=yes\nEnvironment=ETCD_WAL_DIR=/tmp/wal'", "`PrivateTmp`"),
                              ("ssh n1 curl -s --unix-socket /run/dbus/system_bus_socket localhost || exit", "no D-Bus"),

@@ -83,6 +83,18 @@ static size_t ending_length(const char *at)
     return has_default ? len + 1 : 0;
 }
 
+static void expand(struct expansion *e, const char *text, size_t user);
+
+static void expand_variable(struct expansion *e, size_t index)
+{
+    const struct setting *variable = &e->s->variables.items[index];
+    if (variable->is_literal) {
+        buf_add_str(&e->out, variable->value);
+    } else {
+        expand(e, variable->value, index);
+    }
+}
+
 /* `user` is the index of the variable whose value the text is, or SIZE_MAX. */
 static void expand(struct expansion *e, const char *text, size_t user)
 {
@@ -99,7 +111,7 @@ static void expand(struct expansion *e, const char *text, size_t user)
         e->nested += len > 0 && user != SIZE_MAX;
         if (value != NULL && strlen(value) < EXPANDED_MAX && (!braced || ending > 0) &&
             !takes_default) {
-            expand(e, value, found);
+            expand_variable(e, found);
             text = name + len + ending;
         } else {
             buf_add(&e->out, text++, 1);
@@ -117,8 +129,19 @@ const char *command_expand(struct settings *s, const char *text)
 const char *command_value(struct settings *s, size_t variable)
 {
     struct expansion e = {.s = s, .out = {.mem = s->mem}};
-    expand(&e, s->variables.items[variable].value, variable);
+    expand_variable(&e, variable);
     return buf_cstr(&e.out);
+}
+
+const char *command_last_value(struct settings *s, struct slice name)
+{
+    const size_t found = find_variable(s, name, SIZE_MAX);
+    if (found == SIZE_MAX) {
+        return NULL;
+    }
+    const struct setting *variable = &s->variables.items[found];
+    const bool is_plain = variable->is_literal || strchr(variable->value, '$') == NULL;
+    return is_plain ? variable->value : command_value(s, found);
 }
 
 bool command_assigns(struct settings *s, const char *word, size_t line)

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "settings/settings.h"
+#include "systemd/unit.h"
 
 #define SETTINGS_MAX 4096 /* of the items in each list */
 
@@ -11,7 +12,35 @@
     "For the values of a Helm chart, give the output of `helm template`; for Kustomize, that of\n" \
     "`kubectl kustomize`; for Compose with variables, that of `docker compose config`"
 
+/* A unit's own file or a drop-in, which may be a part of a given file. */
+struct unit_source {
+    const char *name; /* its path on its machine, or else the given path */
+    struct systemd_file content;
+    /* units_load sets the following fields. */
+    const char *unit;                /* NULL: unknown */
+    const struct unit_source *owner; /* the same for all files of one unit */
+    bool is_own;                     /* it is no drop-in */
+    bool is_hidden;                  /* by a file of the same name */
+    bool starts_etcd;
+};
+
+struct unit_list {
+    struct systemd_unit *items;
+    size_t count;
+    size_t cap;
+};
+
+/* Its variables are first read as by a shell, and again if a unit turns out to name it. */
+struct variable_file {
+    const char *path;
+    struct slice text;
+    const char *notes; /* of the first reading */
+    size_t entry;      /* its index among the unit's `variable_files` */
+    bool is_for_shell; /* the first reading counts */
+};
+
 /* settings.c */
+const char *settings_last_name(const char *path);
 /* Appends an item of the present file. A full list drops it, and settings_finish then fails. */
 void settings_push(struct settings *s, struct setting_list *list, struct setting item);
 /* Adds a flag that is written as NAME=VALUE or NAME, with or without dashes. */
@@ -28,6 +57,8 @@ struct setting_list command_words(struct settings *s, const char *text, size_t l
 const char *command_expand(struct settings *s, const char *text);
 /* Does the same for the value of variables.items[variable]. */
 const char *command_value(struct settings *s, size_t variable);
+/* Returns the expanded value of the last assignment; NULL: there is none. */
+const char *command_last_value(struct settings *s, struct slice name);
 /* Adds the variable and returns true if the word is NAME=VALUE. */
 bool command_assigns(struct settings *s, const char *word, size_t line);
 /* True if the word is a path or an image of etcd. */
@@ -41,8 +72,27 @@ void command_take(struct settings *s, const struct setting_list *words);
 void volumes_read_options(struct settings *s, const struct setting_list *words, size_t count);
 
 /* lines.c */
-/* Reads a unit, a file of variables or a script. Returns what it is; NULL: none of these. */
+/* Reads a file of variables or a script. Returns what it is; NULL: neither. */
 const char *lines_read(struct settings *s, struct slice text, size_t line);
+
+/* unit_files.c */
+bool unit_files_recognise(struct slice text);
+void unit_files_add(struct settings *s, struct slice text);
+
+/* unit_loading.c */
+struct unit_list units_load(struct settings *s);
+/* True if ExecStart runs etcd itself, and not through a script or a container. */
+bool unit_starts_etcd(const struct systemd_unit *unit);
+
+/* unit_variables.c */
+/* Adds the unit's variables to s->variables, followed by those `others` that are still in force. */
+void unit_variables_take(struct settings *s, struct systemd_unit *unit,
+                         const struct setting_list *others);
+/* True for an environment file whose reading as by a shell no longer counts. */
+bool unit_variables_replace(const struct settings *s, const char *path);
+
+/* units.c: to be called after the last file. */
+int units_take(struct settings *s, struct buf *why);
 
 /* documents.c */
 bool documents_is_key_of_k3s(const char *name);

@@ -1,4 +1,4 @@
-/* The forms that consist of lines: systemd units, files of variables, and scripts. */
+/* The forms that consist of lines: files of variables, and scripts. Both are read as by a shell. */
 #include "base/text.h"
 #include "impl.h"
 
@@ -21,44 +21,6 @@ static const char *next_line(struct settings *s, struct slice *text, size_t *num
         buf_add_str(&out, continues ? "\n" : "");
     }
     return buf_cstr(&out);
-}
-
-/* Adds a variable of `Environment=`. An environment file overrides it, whichever was given first.
- */
-static void assign_in_unit(struct settings *s, const struct setting *word)
-{
-    if (!command_assigns(s, word->value, word->line)) {
-        settings_note_ignored(s, word->line, "it is not of the form NAME=VALUE");
-        return;
-    }
-    const struct setting *added = &s->variables.items[s->variables.count - 1];
-    const struct setting *first = s->variables.items;
-    while (strcmp(first->name, added->name) != 0) {
-        first++;
-    }
-    bool set_by_file = s->has_variables_file && first->path != s->path;
-    if (set_by_file) {
-        s->variables.count--;
-    }
-}
-
-static void read_directive(struct settings *s, struct slice key, const char *value, size_t line)
-{
-    const char *plain = value + strspn(value, "-@+!");
-    if (slice_eq_str(key, "ExecStart") && *value == '\0') {
-        s->commands.count = 0; /* a drop-in replaces the command */
-    } else if (slice_eq_str(key, "ExecStart")) {
-        settings_push(s, &s->commands, (struct setting){.value = plain, .line = line});
-    } else if (slice_eq_str(key, "EnvironmentFile")) {
-        s->wanted = (struct setting){.name = plain, .path = s->path, .line = line};
-    } else if (slice_eq_str(key, "Environment")) {
-        const struct setting_list words = command_words(s, value, line);
-        for (size_t i = 0; i < words.count; i++) {
-            assign_in_unit(s, &words.items[i]);
-        }
-    } else if (slice_starts_with(key, "ETCD_")) {
-        settings_note_ignored(s, line, "in a unit, a variable needs `Environment=`");
-    }
 }
 
 /* Adds the variable and returns true if the line only sets one. As for systemd, there may be blanks
@@ -84,7 +46,8 @@ static bool read_variable(struct settings *s, struct slice key, const char *valu
 
 const char *lines_read(struct settings *s, struct slice text, size_t line)
 {
-    bool unit = text_find(text, "[Service]") >= 0 || text_find(text, "ExecStart=") >= 0;
+    const struct slice whole_text = text;
+    const size_t notes = s->notes.len;
     bool variables = text_find(text, "ETCD_") >= 0;
     bool commands = false;
     size_t assignments = 0;
@@ -99,8 +62,6 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
             buf_printf(&s->notes,
                        "%s:%zu: this flag is left out: the line before it does not end with \\\n",
                        s->path, first);
-        } else if (unit) {
-            read_directive(s, key, value, first);
         } else if (strchr(whole, '=') != NULL && read_variable(s, key, value, first)) {
             variables = variables || *value == '"';
             assignments++;
@@ -111,13 +72,13 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
                        strstr(whole, "\n-") != NULL;
         }
     }
-    s->has_variables_file = s->has_variables_file || (!unit && !commands && s->form == NULL);
-    if (unit && s->launcher == LAUNCHER_UNKNOWN) {
-        s->launcher = LAUNCHER_SYSTEMD;
-        s->unit_path = s->path;
-    }
-    if (unit) {
-        return "a systemd unit";
+    if (!commands && s->form == NULL) {
+        *ARRAY_PUSH(s->mem, s->variable_files) = (struct variable_file){
+            .path = s->path,
+            .text = whole_text,
+            .notes = text_copy_slice(s->mem, slice_from(buf_slice(&s->notes), notes)),
+            .is_for_shell = true};
+        s->notes.len = notes;
     }
     if (commands) {
         return "a command line";

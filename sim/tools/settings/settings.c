@@ -1,6 +1,7 @@
 /* Tells the forms apart, and decides which settings are in force. */
 #include "impl.h"
 
+#include "base/each.h"
 #include "base/encoding.h"
 #include "base/text.h"
 #include "server/flags.h"
@@ -17,6 +18,12 @@ void settings_init(struct settings *s, struct mem *mem)
     *s = (struct settings){.mem = mem, .notes = {.mem = mem}};
 }
 
+const char *settings_last_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
 void settings_push(struct settings *s, struct setting_list *list, struct setting item)
 {
     item.path = s->path;
@@ -31,7 +38,7 @@ void settings_flag(struct settings *s, const char *word, size_t line, enum setti
     const char *name = text_copy_slice(s->mem, text_trim(slice_cut(&value, '=')));
     const char *text =
         strchr(word, '=') != NULL ? text_copy_slice(s->mem, text_trim(value)) : "true";
-    settings_push(s, &s->list, (struct setting){name, text, NULL, line, source});
+    settings_push(s, &s->list, (struct setting){name, text, .line = line, .source = source});
 }
 
 void settings_imply_k3s(struct settings *s)
@@ -82,8 +89,9 @@ static void take_key(void *data, const char *name, const char *value, size_t lin
 {
     struct settings *s = data;
     value = value != NULL ? text_copy(s->mem, value) : NULL;
-    settings_push(s, &s->list,
-                  (struct setting){text_copy(s->mem, name), value, NULL, line, SETTING_KEY});
+    settings_push(
+        s, &s->list,
+        (struct setting){text_copy(s->mem, name), value, .line = line, .source = SETTING_KEY});
     if (settings_is_flag(name) && strcmp(name, "version") != 0) {
         s->form = "etcd's configuration file";
         s->has_config_file = true;
@@ -229,7 +237,12 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     }
     /* Damaged YAML must not pass as a script that has only some of its flags. */
     if (err != 0 && line_with(text, yaml) == 0) {
-        s->form = lines_read(s, text, 1);
+        if (unit_files_recognise(text)) {
+            unit_files_add(s, text);
+            s->form = "a systemd unit";
+        } else {
+            s->form = lines_read(s, text, 1);
+        }
     }
     if (s->form == NULL) {
         err = server_file_flags(s->mem, text, take_key, s, mistake, sizeof(mistake));
@@ -247,7 +260,8 @@ static void take_variable(struct settings *s, size_t index)
 {
     const struct setting *variable = &s->variables.items[index];
     struct buf word = {.mem = s->mem};
-    if (!slice_starts_with(slice_str(variable->name), "ETCD_") || *variable->value == '\0') {
+    if (!slice_starts_with(slice_str(variable->name), "ETCD_") || *variable->value == '\0' ||
+        *find(&s->variables, variable->name)->value == '\0') {
         return;
     }
     for (const char *c = variable->name + strlen("ETCD_"); *c != '\0'; c++) {
@@ -287,8 +301,15 @@ static void keep_those_in_force(struct settings *s, enum setting_source least)
     }
 }
 
-int settings_finish(struct settings *s, struct buf *why)
+/* Turns units, commands and variables into flags. */
+static int take_all(struct settings *s, struct buf *why)
 {
+    if (s->unit_files.count > 0 && units_take(s, why) != 0) {
+        return ERR_USAGE;
+    }
+    ARRAY_EACH (file, s->variable_files) {
+        buf_add_str(&s->notes, file->is_for_shell ? file->notes : "");
+    }
     /* A command can add further ones, with `sh -c`. */
     for (size_t i = 0; i < s->commands.count; i++) {
         const struct setting command = s->commands.items[i];
@@ -305,9 +326,17 @@ int settings_finish(struct settings *s, struct buf *why)
         buf_printf(why, "%s: it has %d or more settings or commands", s->path, SETTINGS_MAX);
         return ERR_USAGE;
     }
+    return 0;
+}
+
+int settings_finish(struct settings *s, struct buf *why)
+{
+    if (take_all(s, why) != 0) {
+        return ERR_USAGE;
+    }
     const struct setting *file = find(&s->list, "config-file");
     bool only_file = file != NULL && file->source != SETTING_KEY && *file->value != '\0';
-    bool lacks = s->wanted.name != NULL && !s->has_variables_file && !only_file;
+    bool lacks = s->wanted.name != NULL && s->variable_files.count == 0 && !only_file;
     if (only_file && !s->has_config_file) {
         buf_printf(why, "%s:%zu: etcd takes all its settings from %s; give that file", file->path,
                    file->line, file->value);
@@ -318,7 +347,10 @@ int settings_finish(struct settings *s, struct buf *why)
                    "%s:%zu: the settings in %s are missing; give that file%s", s->wanted.path,
                    s->wanted.line, s->wanted.name, s->list.count == 0 ? "" : "\n");
     } else if (s->list.count == 0 && !s->starts_etcd) {
-        buf_printf(why, "%s: it has no setting of etcd, and does not start it\n" FORMS, s->path);
+        struct slice notes = buf_slice(&s->notes);
+        const struct slice cause = s->unit_files.count > 0 ? text_line(&notes) : slice_str("");
+        buf_printf(why, "%s: it has no setting of etcd, and does not start it\n%s%s" FORMS, s->path,
+                   text_copy_slice(s->mem, cause), cause.len > 0 ? "\n" : "");
     }
     if (s->list.count == 0 && (lacks || !s->starts_etcd)) {
         return ERR_USAGE;

@@ -38,7 +38,7 @@ static struct settings simulated_settings(struct checkup_command *c)
     for (size_t i = 0; i < c->target.flags.count; i++) {
         const struct flag *flag = &c->target.flags.items[i];
         *ARRAY_PUSH(c->mem, settings.list) =
-            (struct setting){flag->name, flag->value, "--flag", i + 1, SETTING_FLAG};
+            (struct setting){flag->name, flag->value, "--flag", i + 1, .source = SETTING_FLAG};
         profile_note(&c->profile, "--flag", "--%s=%s", flag->name, flag->value);
     }
     return settings;

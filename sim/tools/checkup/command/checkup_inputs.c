@@ -17,6 +17,7 @@
 #include "logs/log_files.h"
 #include "messages/user_files.h"
 
+#define DROP_INS       ".service.d"
 #define TEXT_BYTES_MAX ((size_t)32 << 20)
 #define LOG_PERCENT    20 /* of the lines; the rest may be a stack trace */
 #define INPUTS_MAX     100
@@ -238,7 +239,8 @@ static int add_directory(struct reading *r, const char *dir, const char *member)
 static int add_entry(struct reading *r, const char *dir, const char *name, const char *member)
 {
     struct stat status;
-    enum kind kind = kind_of(name);
+    const bool is_drop_in = text_ends_with(dir, DROP_INS);
+    enum kind kind = is_drop_in ? KIND_SETTINGS : kind_of(name);
     const char *path =
         text_printf(r->p->mem, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", name);
     const char *report = text_printf(r->p->mem, "%s/checkup.json", path);
@@ -247,7 +249,10 @@ static int add_entry(struct reading *r, const char *dir, const char *name, const
         return 0;
     }
     bool exists = stat(path, &status) == 0;
-    if (exists && S_ISDIR(status.st_mode) && member == NULL) {
+    if (exists && S_ISDIR(status.st_mode) && text_ends_with(name, DROP_INS) && !is_drop_in) {
+        return add_directory(r, path, member);
+    }
+    if (exists && S_ISDIR(status.st_mode) && member == NULL && !is_drop_in) {
         member = text_copy(r->p->mem, name);
         *ARRAY_PUSH(r->p->mem, r->members) = member;
         return add_directory(r, path, member);
@@ -283,7 +288,8 @@ static int add_directory(struct reading *r, const char *dir, const char *member)
         free(entries[i]);
     }
     free(entries);
-    if (count < 0 || (err == 0 && member == NULL && r->inputs.count + r->logs == before)) {
+    const bool may_be_empty = member != NULL || text_ends_with(dir, DROP_INS);
+    if (count < 0 || (err == 0 && !may_be_empty && r->inputs.count + r->logs == before)) {
         buf_printf(r->why, "%s: it has no readable file; see `quorate checkup --help`", dir);
         return ERR_USAGE;
     }

@@ -22,6 +22,7 @@ struct setting {
     const char *path;
     size_t line;
     enum setting_source source;
+    bool is_literal; /* of a variable: no shell expands its value */
 };
 
 struct setting_list {
@@ -64,17 +65,20 @@ struct settings {
     struct buf notes;         /* a line for each doubt */
     bool in_container;
     enum launcher launcher;
-    const char *unit_path; /* with LAUNCHER_SYSTEMD: the first unit file */
+    const char *unit_path; /* with LAUNCHER_SYSTEMD: the first unit file, or else a drop-in */
     /* The caller sets this if a file that could be etcd's own is to be read as that. */
     bool prefers_etcd;
+    /* The caller sets this if a unit with which etcd would not start is an error, not a note. */
+    bool needs_valid_unit;
     /* The following fields are private. */
+    ARRAY(struct unit_source) unit_files;
+    ARRAY(struct variable_file) variable_files;
     struct setting_list variables;
     struct setting_list commands; /* read last, because another file may have their variables */
     struct setting wanted;        /* where a file of variables is named; no name: nowhere */
     ARRAY(struct volume) mounts;
     const char *image_data_dir; /* where the image keeps the data by default; NULL: unknown */
     bool has_all_mounts;        /* of a Compose service that takes none from elsewhere */
-    bool has_variables_file;
     bool has_config_file;
     bool starts_etcd;
 };

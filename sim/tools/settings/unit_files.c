@@ -1,0 +1,242 @@
+/* Finds the files of systemd units in what operators paste: a file itself, the output of `systemctl
+ * cat` or `systemctl show`, or a script that writes them. The lines keep their numbers. */
+#include "impl.h"
+
+#define SHOWN_COMMAND "ExecStart={ path="
+
+static bool is_comment(struct slice line)
+{
+    return line.len == 0 || line.ptr[0] == '#' || line.ptr[0] == ';';
+}
+
+/* A variable of an environment file may also be called Environment. */
+static bool is_key_of_variables(struct slice line)
+{
+    const struct slice key = text_trim(slice_cut(&line, '='));
+    return (slice_eq_str(key, "Environment") && (line.len == 0 || slice_find(line, '=') >= 0)) ||
+           slice_eq_str(key, "EnvironmentFile") || slice_eq_str(key, "UnsetEnvironment");
+}
+
+bool unit_files_recognise(struct slice text)
+{
+    const bool has_marks = text_find(text, "[Service]") >= 0 || text_find(text, "ExecStart=") >= 0;
+    bool has_keys = false;
+    bool has_variables = false;
+    bool has_lines = false;
+    for (bool is_continued = false; text.len > 0;) {
+        const struct slice line = text_trim(text_line(&text));
+        if (is_comment(line)) {
+            continue;
+        }
+        if (text_find(line, "[Service]") >= 0 || text_find(line, "ExecStart=") >= 0) {
+            return true;
+        }
+        has_keys |= is_key_of_variables(line) || slice_eq_str(line, "[Unit]") ||
+                    slice_eq_str(line, "[Install]");
+        has_variables |= !is_continued && slice_starts_with(line, "ETCD_");
+        has_lines = true;
+        is_continued = line.ptr[line.len - 1] == '\\';
+    }
+    return has_lines ? has_keys && !has_variables : has_marks;
+}
+
+/* `name` is the file's path on its machine, as far as it is known. */
+static struct unit_source *add(struct settings *s, const char *name, struct slice text, size_t line)
+{
+    struct unit_source *file = ARRAY_PUSH(s->mem, s->unit_files);
+    *file = (struct unit_source){.name = name,
+                                 .content = {.start = {s->path, line},
+                                             .text = text,
+                                             .may_be_fragment = true,
+                                             .is_template = text_find(text, "{{") >= 0}};
+    return file;
+}
+
+static bool is_name_of_unit_file(const char *path)
+{
+    return strchr(path, ' ') == NULL &&
+           (text_ends_with(path, ".service") ||
+            (text_ends_with(path, ".conf") && strstr(path, "service.d/") != NULL));
+}
+
+/* systemctl cat ---------------------------------------------------------------------------------*/
+
+/* Returns the path in a heading of `systemctl cat` or of `tail`; NULL: the line is none. */
+static const char *path_in_heading(struct settings *s, struct slice line)
+{
+    line = text_trim(line);
+    if (!slice_starts_with(line, "# /") && !slice_starts_with(line, "==> ")) {
+        return NULL;
+    }
+    (void)text_word(&line);
+    const char *path = text_copy_slice(s->mem, text_word(&line));
+    return (line.len == 0 || slice_eq_str(line, "<==")) && is_name_of_unit_file(path) ? path : NULL;
+}
+
+/* Returns the text before the next heading, and removes it from *rest. Adds its lines to *number.
+ */
+static struct slice cut_part(struct settings *s, struct slice *rest, size_t *number)
+{
+    const struct slice whole = *rest;
+    for (struct slice after = *rest; rest->len > 0 && path_in_heading(s, text_line(&after)) == NULL;
+         ++*number) {
+        *rest = after;
+    }
+    return slice_of(whole.ptr, whole.len - rest->len);
+}
+
+/* Returns false unless the text is a listing, which has a heading before its first file. The files
+ * after that are whole, so systemd ignores their lines outside of a section. */
+static bool add_listed(struct settings *s, struct slice text)
+{
+    size_t number = 1;
+    if (unit_files_recognise(cut_part(s, &text, &number)) || text.len == 0) {
+        return false;
+    }
+    for (bool is_first = true; text.len > 0; is_first = false) {
+        const char *path = path_in_heading(s, text_line(&text));
+        const size_t first = ++number;
+        add(s, path, cut_part(s, &text, &number), first)->content.may_be_fragment = is_first;
+    }
+    return true;
+}
+
+/* Empties the lines that begin with a prompt such as `[root@n1 ~]#`, which is no section header. */
+static struct slice without_prompts(struct mem *mem, struct slice text)
+{
+    struct buf out = {.mem = mem};
+    while (text.len > 0) {
+        const struct slice line = text_line(&text);
+        struct slice after = text_trim(line);
+        const struct slice inside = slice_cut(&after, ']');
+        const bool is_prompt = slice_starts_with(inside, "[") && slice_find(inside, '@') >= 0 &&
+                               (slice_starts_with(after, "#") || slice_starts_with(after, "$"));
+        buf_add(&out, line.ptr, is_prompt ? 0 : line.len);
+        buf_add_u8(&out, '\n');
+    }
+    return buf_slice(&out);
+}
+
+/* systemctl show --------------------------------------------------------------------------------*/
+
+static void add_escaped(struct buf *out, struct slice text, const char *special)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (strchr(special, text.ptr[i]) != NULL) {
+            buf_add_u8(out, text.ptr[i] == '%' ? '%' : '\\');
+        }
+        buf_add_u8(out, text.ptr[i]);
+    }
+}
+
+static struct slice before_mark(struct slice text, const char *mark)
+{
+    const ptrdiff_t at = text_find(text, mark);
+    return at >= 0 && (size_t)at < text.len ? slice_of(text.ptr, (size_t)at) : text;
+}
+
+/* Rewrites the properties that decide etcd's settings as keys, and leaves out all others. */
+static void add_shown(struct settings *s, struct slice text)
+{
+    struct buf unit = {.mem = s->mem};
+    while (text.len > 0) {
+        const struct slice line = text_trim(text_line(&text));
+        if (slice_starts_with(line, SHOWN_COMMAND)) {
+            const struct slice args =
+                slice_from(line, before_mark(line, "argv[]=").len + strlen("argv[]="));
+            buf_add_str(&unit, "ExecStart=");
+            add_escaped(&unit, before_mark(args, " ; "), "%\\\"'");
+        } else if (slice_starts_with(line, "EnvironmentFiles=")) {
+            const struct slice file = slice_from(line, strlen("EnvironmentFiles="));
+            buf_printf(&unit, "EnvironmentFile=%s", text_find(file, "=yes)") >= 0 ? "-" : "");
+            add_escaped(&unit, before_mark(file, " (ignore_errors="), "%");
+        } else if (is_key_of_variables(line)) {
+            add_escaped(&unit, line, "%");
+        }
+        buf_add_u8(&unit, '\n');
+    }
+    (void)add(s, s->path, buf_slice(&unit), 1);
+}
+
+/* Scripts ---------------------------------------------------------------------------------------*/
+
+struct here_document {
+    struct slice end; /* the line that ends it; empty: none has begun */
+    const char *name;
+    bool is_quoted;
+};
+
+static struct here_document here_document_in(struct settings *s, struct slice line)
+{
+    struct here_document here = {.name = s->path};
+    const ptrdiff_t at = text_find(line, "<<");
+    if (at < 0 || is_comment(line) || slice_starts_with(line, "Exec")) {
+        return here;
+    }
+    const char *mark = text_copy_slice(s->mem, slice_from(line, (size_t)at + 2));
+    mark += strspn(mark, "- \t");
+    here.is_quoted = strspn(mark, "\"'\\") > 0;
+    mark += here.is_quoted ? 1 : 0;
+    here.end = slice_of(mark, strcspn(mark, "\"' \t|><;&)"));
+    while (line.len > 0) {
+        const char *word = text_copy_slice(s->mem, text_word(&line));
+        word += strspn(word, ">");
+        here.name = is_name_of_unit_file(word) ? word : here.name;
+    }
+    return here;
+}
+
+/* Unless the delimiter is quoted, the shell removes a backslash before these characters. */
+static void add_line_of_script(struct buf *out, struct slice line, bool is_quoted)
+{
+    for (size_t i = 0; i < line.len; i++) {
+        if (!is_quoted && line.ptr[i] == '\\' && i + 1 < line.len &&
+            strchr("\\$`", line.ptr[i + 1]) != NULL) {
+            i++;
+        }
+        buf_add_u8(out, line.ptr[i]);
+    }
+    buf_add_u8(out, '\n');
+}
+
+/* Returns false if no here-document has a unit. */
+static bool add_written(struct settings *s, struct slice text)
+{
+    const size_t before = s->unit_files.count;
+    for (size_t number = 1; text.len > 0; number++) {
+        const struct here_document here = here_document_in(s, text_trim(text_line(&text)));
+        const size_t first = number + 1;
+        struct buf body = {.mem = s->mem};
+        while (here.end.len > 0 && text.len > 0) {
+            const struct slice line = text_line(&text);
+            number++;
+            if (slice_eq(text_trim(line), here.end)) {
+                break;
+            }
+            add_line_of_script(&body, line, here.is_quoted);
+        }
+        if (unit_files_recognise(buf_slice(&body))) {
+            add(s, here.name, buf_slice(&body), first)->content.is_template |= !here.is_quoted;
+        } else if (text_find(buf_slice(&body), "ETCD_") >= 0) {
+            settings_note_ignored(s, first,
+                                  "of a script that writes a unit, only the unit is read");
+        }
+    }
+    return s->unit_files.count > before;
+}
+
+void unit_files_add(struct settings *s, struct slice text)
+{
+    const struct slice plain = without_prompts(s->mem, text);
+    if (text_find(text, SHOWN_COMMAND) >= 0) {
+        add_shown(s, text);
+    } else if (!add_written(s, text) && !add_listed(s, plain)) {
+        (void)add(s, s->path, plain, 1);
+    }
+    if (s->launcher == LAUNCHER_UNKNOWN) {
+        s->launcher = LAUNCHER_SYSTEMD;
+        s->unit_path = s->path;
+    } else if (s->launcher == LAUNCHER_SYSTEMD && !text_ends_with(s->unit_path, ".service")) {
+        s->unit_path = s->path;
+    }
+}

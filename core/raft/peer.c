@@ -73,6 +73,7 @@ void peer_reset(struct peer *peer, index_t last)
     peer->commit_sent = 0;
     peer->pending_snapshot = 0;
     peer->after_snapshot = false;
+    peer->loading = false;
     peer->heard_ns = 0;
     peer->round_acked = 0;
     peer->lease_from_ns = INT64_MIN;

@@ -60,6 +60,7 @@ struct peer {
     index_t commit_sent;
     index_t pending_snapshot;
     bool after_snapshot; /* see struct raft_progress */
+    bool loading;        /* likewise */
     int64_t heard_ns;
     uint64_t round_acked;  /* the last read round that the member answered */
     int64_t lease_from_ns; /* when the leader sent the last heartbeat that the member answered */

@@ -172,13 +172,17 @@ bool raft_progress(const struct raft *r, member_id_t id, struct raft_progress *p
         return false;
     }
     bool self = id == r->config.id;
-    *progress = (struct raft_progress){.id = id,
-                                       .learner = peer->learner,
-                                       .recent_active = self || peer->recent_active,
-                                       .state = self ? RAFT_REPLICATE : peer->state,
-                                       .after_snapshot = peer->after_snapshot,
-                                       .match = peer->match,
-                                       .next = self ? entries_last(&r->log) + 1 : peer->next,
-                                       .heard_ns = self ? r->now_ns : peer->heard_ns};
+    bool takes_appends = self || (peer->state == RAFT_REPLICATE && !peer->loading);
+    *progress =
+        (struct raft_progress){.id = id,
+                               .learner = peer->learner,
+                               .recent_active = self || peer->recent_active,
+                               .state = self ? RAFT_REPLICATE : peer->state,
+                               .after_snapshot = peer->after_snapshot,
+                               .loading = peer->loading,
+                               .needs_snapshot = !takes_appends && peer->match < r->log.base,
+                               .match = peer->match,
+                               .next = self ? entries_last(&r->log) + 1 : peer->next,
+                               .heard_ns = self ? r->now_ns : peer->heard_ns};
     return true;
 }

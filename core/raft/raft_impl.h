@@ -273,7 +273,8 @@ void transfer_try(struct raft *r, const struct peer *peer);
 void transfer_resume(struct raft *r);
 /* Called by a leader that was removed: asks the voter with the highest match index to campaign at
  * once. That voter's log contains the removal and all committed entries. Without this request the
- * remaining members would wait for an election timeout (thesis 4.2.2; etcd does the same). */
+ * remaining members would wait for an election timeout (thesis 4.2.2; etcd does the same). If that
+ * voter is loading a snapshot, one that has been sent all entries is asked instead. */
 void transfer_by_removed(struct raft *r);
 
 /* Defined in reads.c. */

@@ -41,6 +41,7 @@ void recv_heartbeat(struct raft *r, const struct raft_message *m)
     }
     tell_installed(r, m);
     struct raft_message *reply = send_reply(r, RAFT_HEARTBEAT_RESULT, m);
+    reply->index = r->installing;
     reply->context = m->context;
     reply->sent_ns = m->sent_ns;
 }

@@ -29,7 +29,8 @@ void recv_heartbeat_result(struct raft *r, const struct raft_message *m)
         PROBE("raft.heartbeat_result_malformed");
         return;
     }
-    if (m->sent_ns > peer->lease_from_ns) {
+    if (m->sent_ns >= peer->lease_from_ns) {
+        peer->loading = m->index != 0;
         peer->lease_from_ns = m->sent_ns;
     }
     resend(r, peer, m->sent_ns);

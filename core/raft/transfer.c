@@ -85,12 +85,26 @@ void transfer_resume(struct raft *r)
     }
 }
 
+/* True if the voter can campaign with the whole log when a TimeoutNow arrives that is sent now. */
+static bool can_take_over(const struct raft *r, const struct peer *peer)
+{
+    return !peer->loading && peer->state == RAFT_REPLICATE && peer->next > entries_last(&r->log);
+}
+
+static bool is_better_heir(const struct raft *r, const struct peer *peer, const struct peer *than)
+{
+    if (than->loading && can_take_over(r, peer)) {
+        return true;
+    }
+    return peer->match > than->match && !(peer->loading && can_take_over(r, than));
+}
+
 void transfer_by_removed(struct raft *r)
 {
     const struct peer *heir = NULL;
     for (size_t i = 0; i < r->peer_count; i++) {
         const struct peer *peer = &r->peers[i];
-        if (!peer->learner && (heir == NULL || peer->match > heir->match)) {
+        if (!peer->learner && (heir == NULL || is_better_heir(r, peer, heir))) {
             heir = peer;
         }
     }

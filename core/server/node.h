@@ -141,7 +141,8 @@ struct server {
     struct server_counts counts;
     int64_t started_wall_ns; /* wall-clock time of the start */
     struct join *join; /* state of joining an existing cluster; NULL: this member is not joining */
-    struct srv *srv;   /* look-up of the members in DNS; NULL: there is none */
+    bool joined_as_voter;    /* this process has joined, and a peer listed it as a voter then */
+    struct srv *srv;         /* look-up of the members in DNS; NULL: there is none */
     struct initial *initial; /* lookup of the host names of a new cluster; NULL: there is none */
     /* Data of the start; NULL before the log is open and once the member runs. */
     struct boot *booting;
@@ -155,7 +156,7 @@ struct server {
 
     /* Used by log/consensus.c: */
     struct env_timer raft_timer;
-    struct list held; /* records to peers that may be sent only after a persist */
+    struct list held; /* records to peers that wait for a persist, or for the load of keys */
     size_t held_count;
     struct list late; /* appends that wait for entries from the disk (log/late.c) */
     /* The entries that are being read for the first of them; late_count 0: none are. */

@@ -222,11 +222,18 @@ void observe_snapshot(struct server *server, enum obs_snapshot what)
     event.snapshot.index = server->applied;
     event.snapshot.term = server->applied_term;
     event.snapshot.what = what;
+    event.snapshot.without_keys = mvcc_is_stand_in(server->mvcc);
     event.snapshot.state_hash = server_state_hash(server, &event.snapshot.state_parts);
     event.snapshot.revision = mvcc_revision(server->mvcc);
     event.snapshot.first = server->applied + 1;
     env_observe(server->env, &event);
     tell_config(server, server->applied, true);
+}
+
+void observe_keys_loaded(struct server *server)
+{
+    struct obs_event event = begin(server, OBS_LOADED);
+    env_observe(server->env, &event);
 }
 
 void observe_read(struct server *server, bool serializable)

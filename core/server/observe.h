@@ -13,6 +13,7 @@ void observe_apply(struct server *server, index_t index, term_t term);
 void observe_config(struct server *server, index_t index);
 /* Reports that the state was replaced by that of a snapshot, then the members in that state. */
 void observe_snapshot(struct server *server, enum obs_snapshot what);
+void observe_keys_loaded(struct server *server);
 void observe_read(struct server *server, bool serializable);
 void observe_request(struct request *request, int64_t deadline_ns);
 void observe_answer(struct server *server, uint64_t seq, int status);

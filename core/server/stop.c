@@ -152,18 +152,29 @@ static void on_patience_over(struct env_timer *timer)
     stop_now(server, -server->stop_signal);
 }
 
+static bool awaits_snapshot(const struct server *server, member_id_t id)
+{
+    struct raft_progress progress;
+    return raft_progress(server->raft, id, &progress) &&
+           (progress.loading || progress.needs_snapshot);
+}
+
 /* Returns the voter that has been connected for longest (etcd: longestConnected); 0 if there is
- * none. */
+ * none. Voters that first have to receive or load a snapshot come last. */
 static member_id_t heir(const struct server *server)
 {
     const struct raft_conf *conf = raft_conf(server->raft);
     member_id_t best = 0;
+    bool best_waits = true;
     int64_t best_since = INT64_MAX;
     for (uint32_t i = 0; i < conf->voter_count; i++) {
         member_id_t id = conf->voters[i];
         int64_t since = id == server->id ? -1 : peers_up_since(&server->peers, id);
-        if (since >= 0 && since < best_since) {
+        bool waits = awaits_snapshot(server, id);
+        bool is_better = waits == best_waits ? since < best_since : best_waits;
+        if (since >= 0 && is_better) {
             best = id;
+            best_waits = waits;
             best_since = since;
         }
     }

@@ -49,7 +49,7 @@ bool initial_excludes_restored(struct server *server, const struct membership *m
  * calls boot_create, or server_fatal if no member gives a valid list. Defined in join.c. */
 void join_start(struct server *server);
 /* Begins to dial the members in the list that join_start received. Entries of the log correct the
- * list later. */
+ * list later. Also notes whether it has this member as a voter. */
 void join_dial(struct server *server);
 void join_free(struct server *server);
 

@@ -256,6 +256,8 @@ void join_start(struct server *server)
 void join_dial(struct server *server)
 {
     const struct membership *found = &server->join->found;
+    const struct member *own = membership_find(found, server->id);
+    server->joined_as_voter = own != NULL && !own->is_learner;
     for (size_t i = 0; i < found->count; i++) {
         const struct member *member = found->members[i];
         struct peer_address addresses[MEMBER_URLS_MAX];

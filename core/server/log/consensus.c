@@ -6,14 +6,16 @@
 #include "node.h"
 #include "observe.h"
 
-/* While the disk is stalled, each heartbeat causes one more acknowledgement that has to wait.
- * Beyond this number the oldest records are dropped, which Raft tolerates like any lost message. */
+/* While the disk is stalled or a learner loads keys, each heartbeat causes one more acknowledgement
+ * that has to wait. Beyond this number the oldest records are dropped, which Raft tolerates like
+ * any lost message. */
 #define HELD_MAX 4096
 
 /* A record that may be sent once its persist has completed. */
 struct held {
     struct list link;
     uint64_t token;
+    bool awaits_keys; /* it also waits until the keys of a snapshot are loaded */
     member_id_t to;
     struct buf record;
 };
@@ -57,6 +59,12 @@ void consensus_encode(const struct raft_message *message, struct buf *record)
     raft_message_encode(message, record);
 }
 
+static bool is_acknowledgement(const struct raft_message *message)
+{
+    return (message->type == RAFT_APPEND_RESULT || message->type == RAFT_SNAPSHOT_RESULT) &&
+           !message->reject;
+}
+
 static void send_message(struct server *server, const struct raft_message *message)
 {
     if (message->type == RAFT_HEARTBEAT) {
@@ -70,12 +78,14 @@ static void send_message(struct server *server, const struct raft_message *messa
     }
     buf_clear(&server->record);
     consensus_encode(message, &server->record);
-    if (message->after_token == 0) {
+    bool awaits_keys = is_acknowledgement(message) && snapshot_delays_acknowledgements(server);
+    if (message->after_token == 0 && !awaits_keys) {
         consensus_send(server, message->to, buf_slice(&server->record));
         return;
     }
     struct held *held = mem_alloc(server->env->mem, sizeof(*held));
     held->token = message->after_token;
+    held->awaits_keys = awaits_keys;
     held->to = message->to;
     held->record = server->record;
     buf_init(&server->record, server->env->mem);
@@ -85,11 +95,12 @@ static void send_message(struct server *server, const struct raft_message *messa
     }
 }
 
-static void release_held(struct server *server, uint64_t token)
+void consensus_release_held(struct server *server)
 {
+    bool is_loading = snapshot_is_loading(server);
     list_each_safe (it, &server->held) {
         struct held *held = container_of(it, struct held, link);
-        if (held->token <= token) {
+        if (held->token <= server->disk.done && !(held->awaits_keys && is_loading)) {
             consensus_send(server, held->to, buf_slice(&held->record));
             free_held(server, held);
         }
@@ -283,7 +294,7 @@ void consensus_persisted(struct server *server, uint64_t token, index_t index, t
         return;
     }
     slow_disk_completed(server, token);
-    release_held(server, token);
+    consensus_release_held(server);
     consensus_step(server, &event);
     snapshot_log_durable(server);
 }

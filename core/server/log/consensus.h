@@ -9,6 +9,8 @@ void consensus_start(struct server *server);
 void consensus_step(struct server *server, struct raft_event *event);
 void consensus_receive(struct server *server, member_id_t from, struct slice record);
 void consensus_persisted(struct server *server, uint64_t token, index_t index, term_t term);
+/* Sends the held records that wait neither for the disk nor for the keys any more. */
+void consensus_release_held(struct server *server);
 /* Proposes the payloads to raft. Returns RAFT_PROPOSE_*; sets *err if they are dropped. */
 enum raft_propose_result consensus_propose(struct server *server, enum raft_entry_type type,
                                            const struct slice *payloads, size_t count, int *err);
@@ -51,9 +53,9 @@ void slow_disk_completed(struct server *server, uint64_t token);
  * stalled. */
 void slow_disk_look(struct server *server);
 /* Returns the voter to which this member should transfer leadership because of its disk: the one
- * with the longest log among those that respond and have the entry `needed`. Returns 0 if there is
- * none, if this member does not lead, or if it has transferred leadership for such a reason less
- * than ten election timeouts ago. */
+ * with the longest log among those that respond, load no snapshot and have the entry `needed`.
+ * Returns 0 if there is none, if this member does not lead, or if it has transferred leadership for
+ * such a reason less than ten election timeouts ago. */
 member_id_t slow_disk_heir(const struct server *server, index_t needed);
 void slow_disk_hand_on(struct server *server, member_id_t heir);
 

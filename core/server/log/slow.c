@@ -45,8 +45,8 @@ member_id_t slow_disk_heir(const struct server *server, index_t needed)
         struct raft_progress progress;
         member_id_t id = conf->voters[i];
         if (id != server->id && raft_progress(server->raft, id, &progress) &&
-            progress.recent_active && progress.match > best_match && progress.match >= needed &&
-            peers_up_since(&server->peers, id) >= 0) {
+            progress.recent_active && !progress.loading && progress.match > best_match &&
+            progress.match >= needed && peers_up_since(&server->peers, id) >= 0) {
             best = id;
             best_match = progress.match;
         }

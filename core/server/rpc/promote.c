@@ -34,6 +34,11 @@ static void promote_local(struct server *server, struct grpc_call *call, member_
     members_view(server, links, &view);
     int rv = membership_may_promote(&server->members, &view, tracked, progress.match,
                                     raft_durable(server->raft));
+    if (rv == 0 && progress.learner && progress.needs_snapshot) {
+        /* Nine tenths of a long log are no proof that the learner can load the present keys. */
+        PROBE("server.promotion_awaits_snapshot");
+        rv = ERR_ETCD_LEARNER_NOT_READY;
+    }
     if (rv == 0 && member == 0) {
         rv = ERR_ETCD_MEMBER_NOT_FOUND;
     }

@@ -1,12 +1,17 @@
 /* Loads the keys of a large snapshot that is installed already. Until then server->mvcc is a
  * stand-in. The old keys are freed first, so that only one key space is in memory.
  *
- * Meanwhile the member votes and acknowledges entries, but applies none and does not campaign.
- * Calls that need keys wait (read_await_keys), and watches get no events. The log begins after the
- * snapshot, so there is no way back: as at a start, the member exits if it cannot read the file. */
+ * Meanwhile the member votes and appends entries, but applies none and does not campaign. Calls
+ * that need keys wait (read_await_keys), and watches get no events. The log begins after the
+ * snapshot, so there is no way back: as at a start, the member exits if it cannot read the file.
+ *
+ * A voter acknowledges the snapshot and later entries at once, because the quorum may need it. Any
+ * other member does so only after the load: leaders of all releases promote a learner for its
+ * acknowledgements, and a new voter that then fails to load its keys can cost the quorum. */
 #include "base/probe.h"
 #include "log/consensus.h"
 #include "node.h"
+#include "observe.h"
 
 struct load {
     struct snapshot_restore *restore;
@@ -24,6 +29,17 @@ bool snapshot_is_loading(const struct server *server)
     return server->mvcc != NULL && mvcc_is_stand_in(server->mvcc);
 }
 
+bool snapshot_delays_acknowledgements(const struct server *server)
+{
+    /* Raft acknowledges a snapshot in the step that installs it, before the server adopts it. */
+    const struct mvcc *received = server->snapshots.mvcc;
+    bool lacks_keys =
+        snapshot_is_loading(server) || (received != NULL && mvcc_is_stand_in(received));
+    /* A snapshot is often older than the entry that has added this member. */
+    return lacks_keys && !server->joined_as_voter &&
+           !raft_conf_is_voter(raft_conf(server->raft), server->id);
+}
+
 static void loaded(struct server *server, int status, const struct snapshot_head *head,
                    struct state *state, struct mvcc *mvcc, const char *words)
 {
@@ -33,6 +49,8 @@ static void loaded(struct server *server, int status, const struct snapshot_head
     if (status == 0) {
         struct raft_event event = {.type = RAFT_EVENT_APPLIED, .index = head->index};
         snapshot_replace_keys(server, mvcc);
+        observe_keys_loaded(server);
+        consensus_release_held(server);
         consensus_step(server, &event);
         LOG(server->env, INFO, "loaded the keys of a snapshot", log_u64("index", head->index));
     } else if (++load->failures < SERVER_READ_ATTEMPTS) {

@@ -138,6 +138,9 @@ void snapshot_replace_keys(struct server *server, struct mvcc *mvcc);
 /* True while server->mvcc is a stand-in: its keys and history must not be read, and no entry may be
  * applied. */
 bool snapshot_is_loading(const struct server *server);
+/* True if this member may be a learner, and has installed a snapshot whose keys are not loaded yet.
+ * Until they are, the leader must not learn how far its log has come. */
+bool snapshot_delays_acknowledgements(const struct server *server);
 
 /* Defined in replace.c. */
 /* Called when the snapshot could not be opened or read for a member that needs it, with the reason.

@@ -3,7 +3,8 @@
  * every leader knows it, also after restarts.
  *
  * A learner has caught up if its log has every entry that was committed one election timeout ago
- * (thesis, section 4.2.1: the last round of replication takes less than that). */
+ * (thesis, section 4.2.1: the last round of replication takes less than that). A learner
+ * acknowledges a snapshot only when it has loaded the keys (snapshot/load.c). */
 #include "links/links.h"
 #include "log/consensus.h"
 #include "node.h"

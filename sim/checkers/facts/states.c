@@ -150,11 +150,15 @@ int64_t facts_started_ns(const struct facts *facts, size_t member, int64_t time_
 void states_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
 {
     int64_t now_ns = journal_now(facts->journal);
+    struct periods *without_keys = &facts->members[m->index].without_keys;
     if (e->kind == OBS_APPLY || e->kind == OBS_REQUEST || e->kind == OBS_ANSWER) {
         note_store(facts, &facts->members[m->index], e);
     }
     if (e->kind == OBS_SNAPSHOT && e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
         periods_add(&facts->members[m->index].installs, facts->journal->mem, now_ns, now_ns);
+        periods_note(without_keys, facts->journal->mem, now_ns, e->snapshot.without_keys);
+    } else if (e->kind == OBS_LOADED || e->kind == OBS_BOOT) {
+        periods_note(without_keys, facts->journal->mem, now_ns, false);
     }
     if (e->kind == OBS_ROLE) {
         look_at_office(facts, m);

@@ -275,8 +275,8 @@ static unsigned outcomes_of(const struct change *c, bool strict)
     return outcomes;
 }
 
-/* True if the learner certainly had nine tenths of the leader's log: it was prompt, and the log
- * grew by much less in the time that an entry needs. */
+/* True if the learner certainly had nine tenths of the leader's log: it was prompt and had its
+ * keys, and the log grew by much less in the time that an entry needs. */
 static bool was_ready(const struct change *c)
 {
     const struct call *call = c->call;
@@ -294,6 +294,7 @@ static bool was_ready(const struct change *c)
     return time->from_ns + facts_lag_ns(c->facts, c->call->end_ns) <=
                from_ns - c->facts->limits.heartbeat_ns &&
            boot_ns(c, c->about, from_ns, true) != INT64_MAX &&
+           !periods_meet(&c->facts->members[learner].without_keys, from_ns, seen_ns) &&
            !periods_meet(&c->facts->growth, from_ns, seen_ns);
 }
 

@@ -161,6 +161,7 @@ void invariants_event(struct invariants_place *place, int64_t now_ns, uint64_t e
     case OBS_REQUEST:
     case OBS_ANSWER:
     case OBS_TRANSFER:
+    case OBS_LOADED:
     case OBS_PUBLISHED:
     case OBS_EPOCH: /* this event breaks no rule; the caller creates a check for the new epoch */
     case OBS_KIND_COUNT: break;

@@ -135,6 +135,7 @@ void trace_observed(struct timeline *t, const struct member *m, const struct obs
                    U(e->epoch.epoch), U(e->epoch.parent), U(e->epoch.kept), U(e->epoch.last));
         break;
     case OBS_TRANSFER: buf_add_str(&out, "begins a leadership transfer"); break;
+    case OBS_LOADED: buf_add_str(&out, "the keys of its snapshot"); break;
     case OBS_PUBLISHED: buf_add_str(&out, "serves clients"); break;
     default: (t->journal->platform.driver != NULL ? trace_position : trace_log)(e, &out); break;
     }

@@ -42,6 +42,7 @@ enum obs_kind {
     OBS_PUBLISHED, /* this member has begun to serve clients */
     OBS_EPOCH,     /* the log begins a cluster epoch without the decision of a quorum */
     OBS_TRANSFER,  /* the leader begins to hand over because a client has asked for that */
+    OBS_LOADED,    /* the keys of a snapshot that was installed without them are in memory */
     OBS_KIND_COUNT
 };
 
@@ -155,6 +156,7 @@ struct obs_event {
             index_t index;
             term_t term;
             enum obs_snapshot what;
+            bool without_keys;   /* the member loads them next, and then reports OBS_LOADED */
             uint64_t state_hash; /* hash of the state after the entry at `index` */
             uint64_t state_parts;
             revision_t revision;

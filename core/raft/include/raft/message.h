@@ -53,7 +53,8 @@ struct raft_message {
      * APPEND_RESULT: the logs are equal through this entry; with `reject`, the `index` of the
      * refused APPEND. SNAPSHOT: the last entry that the snapshot covers. SNAPSHOT_RESULT: the
      * follower has all entries or their state through this index. READ_INDEX_RESULT: the read may
-     * be served once this entry is applied. */
+     * be served once this entry is applied. HEARTBEAT_RESULT: the last entry of the snapshot that
+     * the follower is still loading; 0 if there is none, and from releases up to 0.11.0. */
     index_t index;
     term_t log_term; /* VOTE, APPEND, SNAPSHOT: term of the entry at `index` */
     /* APPEND, HEARTBEAT: commit index, as far as the follower may use it. VOTE: the candidate's

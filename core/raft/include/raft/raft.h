@@ -153,6 +153,10 @@ struct raft_progress {
      * itself. */
     bool recent_active;
     bool after_snapshot; /* it has needed a snapshot, and not all later entries were sent yet */
+    /* By its newest answer to a heartbeat, it is loading a snapshot, and so cannot campaign. */
+    bool loading;
+    /* It has not acknowledged entries that are compacted, and is not just late with that. */
+    bool needs_snapshot;
     enum raft_progress_state state;
     index_t match; /* index up to which the member's log is durable, as far as the leader knows */
     index_t next;

@@ -41,7 +41,9 @@ struct member_facts {
     /* Each change of `removed`; if members have a quota, each change at all, or each poll. */
     ARRAY(struct key_space_seen) stores;
     struct periods installs; /* when it installed a snapshot */
-    uint64_t most_bytes;     /* of its key space so far */
+    /* It had installed a snapshot, and had neither loaded its keys nor started again. */
+    struct periods without_keys;
+    uint64_t most_bytes; /* of its key space so far */
     ARRAY(struct prompt_time) prompt;
     /* It was a voter in a set that had been a healthy quorum for the oracle's bound. */
     struct periods must_serve;

@@ -27,8 +27,11 @@ struct proposal {
     term_t term;
     size_t leader;
     int64_t time_ns;
-    uint64_t behind;     /* the learners that certainly had not caught up */
-    bool after_transfer; /* true if the leader may have tried to hand over in this term */
+    uint64_t behind;       /* the learners that certainly had not caught up */
+    uint64_t without_keys; /* the learners that had not loaded the keys of their snapshot */
+    uint64_t had_entries;  /* those that ever had entries together with their keys */
+    uint64_t had_enough;   /* those for which these entries can justify a promotion */
+    bool after_transfer;   /* true if the leader may have tried to hand over in this term */
 };
 
 struct promotion {
@@ -136,7 +139,8 @@ struct checked_member {
     struct oracle_config config; /* the one that it has reported last */
     term_t applied_term;         /* of the entry that it has applied last */
     index_t durable;
-    index_t longest; /* the highest last index that its log ever had */
+    index_t longest;           /* the highest last index that its log ever had */
+    index_t longest_with_keys; /* likewise of its present log, while its keys were loaded */
 };
 
 struct service_checkers {

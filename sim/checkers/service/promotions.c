@@ -1,20 +1,36 @@
-/* Checks the promotions that no client has asked for. A leader promotes a learner by itself only if
- * that runs and has caught up; otherwise the new voter may cost the quorum. */
+/* Checks promotions. A learner becomes a voter only when it has loaded its keys, and without a
+ * client's request only if it also runs and has caught up. Otherwise it may cost the quorum. */
 #include "base/text.h"
 #include "impl.h"
 
-/* Returns the learners that cannot have nine tenths of the leader's durable log. */
-static uint64_t find_behind(const struct service_checkers *checkers,
-                            const struct member_view *leader)
+static bool lacks_keys(const struct facts *facts, size_t member)
 {
-    index_t durable = checkers->notes[leader->index].durable;
-    uint64_t set = 0;
+    return periods_meet(&facts->members[member].without_keys, NOT_YET_NS, NOT_YET_NS);
+}
+
+/* True if a log that ends at `last` has nine tenths of one that ends at `durable`. */
+static bool has_most(index_t last, index_t durable)
+{
+    return last + durable / 10 >= durable;
+}
+
+/* Notes how far the learners have come when the leader appends entries. */
+static void note_learners(const struct service_checkers *checkers, const struct member_view *leader,
+                          struct proposal *proposal)
+{
+    const struct checked_member *own = &checkers->notes[leader->index];
     for (size_t i = 0; i < leader->config.learner_count; i++) {
         size_t k = journal_find_member(checkers->journal, leader->config.learners[i]);
-        bool behind = k != SIZE_MAX && checkers->notes[k].longest + durable / 10 < durable;
-        set |= behind ? bit(k) : 0;
+        if (k == SIZE_MAX) {
+            continue;
+        }
+        index_t with_keys = checkers->notes[k].longest_with_keys;
+        bool is_enough = has_most(with_keys, own->durable) && with_keys + 1 >= own->upkeep.first;
+        proposal->behind |= has_most(checkers->notes[k].longest, own->durable) ? 0 : bit(k);
+        proposal->without_keys |= lacks_keys(checkers->facts, k) ? bit(k) : 0;
+        proposal->had_entries |= with_keys > 0 ? bit(k) : 0;
+        proposal->had_enough |= is_enough ? bit(k) : 0;
     }
-    return set;
 }
 
 static void note_proposal(struct service_checkers *checkers, const struct member_view *m,
@@ -30,14 +46,15 @@ static void note_proposal(struct service_checkers *checkers, const struct member
         memmove(checkers->proposals.items, checkers->proposals.items + done,
                 checkers->proposals.count * sizeof(struct proposal));
     }
-    *PUSH(checkers->journal, checkers->proposals) = (struct proposal){
-        .first = e->append.first,
-        .last = m->last,
-        .term = m->term,
-        .leader = m->index,
-        .time_ns = journal_now(checkers->journal),
-        .behind = find_behind(checkers, m),
-        .after_transfer = known->transfer_term == m->term || known->had_disk_fault};
+    struct proposal *proposal = PUSH(checkers->journal, checkers->proposals);
+    *proposal = (struct proposal){.first = e->append.first,
+                                  .last = m->last,
+                                  .term = m->term,
+                                  .leader = m->index,
+                                  .time_ns = journal_now(checkers->journal),
+                                  .after_transfer =
+                                      known->transfer_term == m->term || known->had_disk_fault};
+    note_learners(checkers, m, proposal);
 }
 
 /* Notes a promotion when the first member applies it. */
@@ -68,6 +85,12 @@ void promotions_observed(struct service_checkers *checkers, const struct member_
 {
     struct checked_member *note = &checkers->notes[m->index];
     note->longest = m->last > note->longest ? m->last : note->longest;
+    if (e->kind == OBS_BOOT && e->boot.boot == 1) {
+        note->longest_with_keys = 0;
+    }
+    if (!lacks_keys(checkers->facts, m->index) && m->last > note->longest_with_keys) {
+        note->longest_with_keys = m->last;
+    }
     if (e->kind == OBS_BOOT) {
         note->durable = 0;
     } else if (e->kind == OBS_PERSISTED) {
@@ -118,40 +141,69 @@ static const char *mistake_of(const struct facts *facts, const struct promotion 
     const struct proposal *by = &promotion->by;
     if (facts_link_since_ns(facts, by->leader, promotion->member, by->time_ns, false) >
         by->time_ns) {
-        return "had no link to it";
+        return "it had no link to it";
     }
-    return (by->behind & bit(promotion->member)) != 0 ? "had a much longer log" : NULL;
+    return (by->behind & bit(promotion->member)) != 0 ? "it had a much longer log" : NULL;
+}
+
+static void fail(struct journal *journal, enum rule_name rule, const struct promotion *promotion,
+                 const char *how, const char *mistake)
+{
+    const struct proposal *by = &promotion->by;
+    const char *leader = journal->members[by->leader].spec->name;
+    const char *text = text_printf(journal->mem, "%s promoted %s%s at %s, although %s", leader,
+                                   journal->members[promotion->member].spec->name, how,
+                                   failure_time(journal, by->time_ns), mistake);
+    const struct breach breach = {.details = text,
+                                  .members = bit(by->leader) | bit(promotion->member),
+                                  .origin = {.culprit = leader, .why = "promoted the learner"}};
+    rule_broken(journal, rule, breach)->calls.until_ns = by->time_ns;
+}
+
+static void check_caught_up(const struct facts *facts, const struct promotion *promotion)
+{
+    struct journal *journal = facts->journal;
+    if (rule_has_failed(journal, RULE_PROMOTION) || was_asked_for(journal, promotion) ||
+        !rule_applies(journal, RULE_PROMOTION)) {
+        return;
+    }
+    const char *mistake = mistake_of(facts, promotion);
+    if (mistake == NULL) {
+        rule_held(journal, RULE_PROMOTION);
+    } else if (may_have_waited(facts, &promotion->by)) {
+        rule_exempted(journal, RULE_PROMOTION, EXEMPTION_EARLIER_DECISION);
+    } else {
+        fail(journal, RULE_PROMOTION, promotion, " automatically", mistake);
+    }
+}
+
+/* Only the promotion of a member that has installed a snapshot can break this rule. */
+static void check_keys(const struct facts *facts, const struct promotion *promotion)
+{
+    struct journal *journal = facts->journal;
+    const struct proposal *by = &promotion->by;
+    uint64_t learner = bit(promotion->member);
+    if (rule_has_failed(journal, RULE_PROMOTED_WITH_KEYS) ||
+        !periods_meet(&facts->members[promotion->member].installs, 0, by->time_ns) ||
+        !rule_applies(journal, RULE_PROMOTED_WITH_KEYS)) {
+        return;
+    }
+    if ((by->without_keys & learner) == 0) {
+        rule_held(journal, RULE_PROMOTED_WITH_KEYS);
+    } else if ((by->had_enough & learner) != 0) {
+        rule_exempted(journal, RULE_PROMOTED_WITH_KEYS, EXEMPTION_EARLIER_SNAPSHOT);
+    } else if ((by->had_entries & learner) != 0 && may_have_waited(facts, by)) {
+        rule_exempted(journal, RULE_PROMOTED_WITH_KEYS, EXEMPTION_DECIDED_BEFORE_LOAD);
+    } else {
+        fail(journal, RULE_PROMOTED_WITH_KEYS, promotion, "",
+             "the learner had not loaded the keys of its snapshot");
+    }
 }
 
 void check_promotions(const struct service_checkers *checkers)
 {
-    struct journal *journal = checkers->journal;
-    for (size_t i = 0; i < checkers->promotions.count && !rule_has_failed(journal, RULE_PROMOTION);
-         i++) {
-        const struct promotion *promotion = &checkers->promotions.items[i];
-        if (was_asked_for(journal, promotion) || !rule_applies(journal, RULE_PROMOTION)) {
-            continue;
-        }
-        const char *mistake = mistake_of(checkers->facts, promotion);
-        if (mistake == NULL) {
-            rule_held(journal, RULE_PROMOTION);
-            continue;
-        }
-        if (may_have_waited(checkers->facts, &promotion->by)) {
-            rule_exempted(journal, RULE_PROMOTION, EXEMPTION_EARLIER_DECISION);
-            continue;
-        }
-        const char *text =
-            text_printf(journal->mem, "%s promoted %s automatically at %s, although it %s",
-                        journal->members[promotion->by.leader].spec->name,
-                        journal->members[promotion->member].spec->name,
-                        failure_time(journal, promotion->by.time_ns), mistake);
-        uint64_t members = bit(promotion->by.leader) | bit(promotion->member);
-        const struct failure_origin origin = {.culprit =
-                                                  journal->members[promotion->by.leader].spec->name,
-                                              .why = "promoted the learner"};
-        rule_broken(journal, RULE_PROMOTION,
-                    (struct breach){.details = text, .members = members, .origin = origin})
-            ->calls.until_ns = promotion->by.time_ns;
+    ARRAY_EACH (promotion, checkers->promotions) {
+        check_caught_up(checkers->facts, promotion);
+        check_keys(checkers->facts, promotion);
     }
 }

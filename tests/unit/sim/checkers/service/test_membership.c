@@ -68,6 +68,55 @@ static void test_a_learner_is_promoted_automatically_only_with_most_of_the_log(v
            "had a much longer log");
 }
 
+/* The learner seems to install a snapshot whose keys it never loads. */
+static void begin_load(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    struct member_facts *learner = &run->checkers->facts->members[1];
+    int64_t now_ns = journal_now(run->journal);
+    periods_add(&learner->installs, run->journal->mem, now_ns, now_ns);
+    periods_note(&learner->without_keys, run->journal->mem, now_ns, true);
+}
+
+static void begin_load_with_one_entry(struct engine_event *event)
+{
+    begin_load(event);
+    run_of(event)->checkers->service->notes[1].longest_with_keys = 1;
+}
+
+static void begin_first_load(struct engine_event *event)
+{
+    begin_load(event);
+    run_of(event)->checkers->service->notes[1].longest_with_keys = 0;
+}
+
+static void begin_load_of_compacted_entries(struct engine_event *event)
+{
+    struct checked_member *notes = run_of(event)->checkers->service->notes;
+    begin_load(event);
+    notes[0].upkeep.first = notes[1].longest_with_keys + 2;
+}
+
+static void test_a_learner_is_promoted_only_with_its_keys(void **state)
+{
+    (void)state;
+#define ASKED(steps) \
+    LEARNER("--learner", steps "{at: 2s, ctl: 'member promote ${n2.id}', expect: ok},")
+#define WITH_KEYS "config/promoted-with-keys"
+    expect(LEARNER("--auto-promote", ""), 1500 * MS_NS, begin_first_load, WITH_KEYS,
+           "had not loaded the keys");
+    BROKEN(RULE_PROMOTED_WITH_KEYS);
+    expect(ASKED(""), 1500 * MS_NS, begin_load, "", "");
+    EXEMPTED(EXEMPTION_EARLIER_SNAPSHOT);
+    expect(ASKED(""), 1500 * MS_NS, begin_load_with_one_entry, WITH_KEYS, "n1 promoted n2 at 2.0");
+    expect(ASKED(""), 1500 * MS_NS, begin_load_of_compacted_entries, WITH_KEYS, "");
+    BEYOND(EXEMPTION_EARLIER_SNAPSHOT);
+    expect(ASKED("{at: 600ms, restart: n1},"), 1900 * MS_NS, begin_load_with_one_entry, "", "");
+    EXEMPTED(EXEMPTION_DECIDED_BEFORE_LOAD);
+    expect(ASKED("{at: 600ms, restart: n1},"), 1900 * MS_NS, begin_first_load, WITH_KEYS, "");
+    BEYOND(EXEMPTION_DECIDED_BEFORE_LOAD);
+}
+
 static void (*observe)(struct observer *observer, const struct obs_event *event);
 static struct run *observed_run;
 
@@ -124,6 +173,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_learner_is_promoted_automatically_only_while_it_has_a_link),
         cmocka_unit_test(test_a_learner_is_promoted_automatically_only_with_most_of_the_log),
+        cmocka_unit_test(test_a_learner_is_promoted_only_with_its_keys),
         cmocka_unit_test(test_a_member_with_an_emptied_disk_does_not_serve_again),
         cmocka_unit_test(test_a_forced_cluster_has_one_member),
     };

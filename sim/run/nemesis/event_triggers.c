@@ -184,6 +184,8 @@ void nemesis_reported(struct nemesis *nemesis, const struct member *m, const str
         on_request(nemesis, m, e->request.method);
     } else if (e->kind == OBS_PUBLISHED) {
         beginning_published(nemesis);
+    } else if (e->kind == OBS_BOOT) {
+        catch_up_note_start(nemesis, m->index);
     }
 }
 

@@ -86,6 +86,15 @@ struct age {
     struct engine_event next;
 };
 
+/* The trait slow-catch-up. */
+struct catch_up {
+    int64_t disk_ns; /* the mean time of a request to the slow disk; 0: the run lacks the trait */
+    size_t member;   /* the follower that was taken away last */
+    bool is_away;
+    unsigned changes_left; /* of the leader, before the next follower is taken away */
+    struct engine_event next;
+};
+
 struct method_count {
     const char *name;
     uint64_t requests;
@@ -110,6 +119,7 @@ struct nemesis {
     struct rounds rounds;
     struct age age;
     struct rebuild rebuild;
+    struct catch_up catch_up;
     struct drills *drills; /* NULL: the run has none */
     size_t voters_least;   /* removals leave so many voters, unless the data of one is lost */
     size_t learners;       /* number of learners that are added when the timeline begins */
@@ -328,6 +338,8 @@ int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns);
 
 /* True if the scenario has room for the steps of one more fault. */
 bool nemesis_has_room(const struct nemesis *nemesis);
+/* False in the parts of the timeline in which no random fault begins. */
+bool nemesis_may_attack(const struct nemesis *nemesis);
 /* True in the last part of the timeline, in which no fault begins. */
 bool nemesis_is_calm(const struct nemesis *nemesis);
 /* Begins a fault of this kind now. `victim` is a member, or SIZE_MAX for any. */
@@ -399,6 +411,12 @@ bool draw_restart_of_all(struct nemesis *nemesis, struct rng *rng, struct scenar
 /* A trait: the leader is stopped once, and hands its role over. */
 bool draw_stop_of_leader(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 void restarts_begin(struct nemesis *nemesis);
+
+/* catch_up.c */
+/* A trait: followers with slow disks need snapshots, and the leader changes meanwhile. */
+bool draw_slow_catch_up(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+void catch_up_begin(struct nemesis *nemesis);
+void catch_up_note_start(struct nemesis *nemesis, size_t member);
 
 /* event_triggers.c */
 /* Returns about how long an operation takes: a few round trips and an fsync. */

@@ -329,6 +329,11 @@ static bool is_respite(const struct nemesis *nemesis)
            now_ns % (nemesis->attack_ns + nemesis->respite_ns) >= nemesis->attack_ns;
 }
 
+bool nemesis_may_attack(const struct nemesis *nemesis)
+{
+    return !is_respite(nemesis) && !nemesis_is_calm(nemesis) && !nemesis->older;
+}
+
 /* Begins a fault of this kind, unless no member runs or the scenario has no room for more steps. */
 static void begin(struct nemesis *nemesis, struct attack *attack)
 {
@@ -339,9 +344,8 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
             "a random fault was left out, because the run has reached its limit of steps");
     }
     bool all_down = nemesis->journal->member_count > 0 && journal_running(nemesis->journal) == 0;
-    if (all_down || !nemesis_has_room(nemesis) || is_respite(nemesis) || nemesis_is_calm(nemesis) ||
-        nemesis->older || is_spared(nemesis, attack->kind) ||
-        !targets_choose(nemesis, attack->kind)) {
+    if (all_down || !nemesis_has_room(nemesis) || !nemesis_may_attack(nemesis) ||
+        is_spared(nemesis, attack->kind) || !targets_choose(nemesis, attack->kind)) {
         return;
     }
     if (nemesis->app != NULL) {
@@ -475,6 +479,7 @@ void nemesis_begin(struct nemesis *nemesis)
     beginning_draw(nemesis);
     learners_draw(nemesis);
     restarts_begin(nemesis);
+    catch_up_begin(nemesis);
     rounds_begin(nemesis);
     walk_begin(nemesis);
     failpoint_rounds_begin(nemesis);

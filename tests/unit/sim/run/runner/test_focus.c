@@ -1,6 +1,7 @@
 /* What a seed draws with the kinds of focus of `swarm`. */
 #include "support/played.h"
 
+#include "base/probe.h"
 #include "nemesis/nemesis.h"
 #include "scenario/target.h"
 
@@ -123,6 +124,43 @@ static void test_slow_turns_come_with_few_keys_in_a_turn(void **state)
         teardown(&f);
     }
     assert_in_range(runs, 1, 10);
+}
+
+static uint64_t hits_of(const struct fixture *f, const char *probe)
+{
+    uint64_t hits = 0;
+    for (size_t i = 0; i < probe_count(); i++) {
+        bool is_it = strcmp(probe_sites()[i].name, probe) == 0;
+        hits += is_it ? f->run->timeline->platform->probe_hits[i] : 0;
+    }
+    return hits;
+}
+
+#define CATCH_UP_FAULTS(disks)                                              \
+    HEAD "members: 3\nuntil: 20s\nswarm: {narrow: 1}\n"                     \
+         "load: {mix: {get: 1}, rate: 10/s}\n"                              \
+         "nemesis: {crash: {mean-every: 1m, for: 1s},\n"                    \
+         "          disk: {mean-every: 1m, for: 1s, kinds: [" disks "]},\n" \
+         "          membership: {mean-every: 1m, kinds: [transfer]}}\n"
+
+static void test_a_slow_catch_up_installs_snapshots_of_earlier_terms(void **state)
+{
+    struct fixture f;
+    uint64_t hits = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100 && hits == 0; seed++) {
+        draw(&f, CATCH_UP_FAULTS("full"), seed);
+        assert_false(has_trait(&f, "slow-catch-up"));
+        teardown(&f);
+        draw(&f, CATCH_UP_FAULTS("slow"), seed);
+        if (has_trait(&f, "slow-catch-up")) {
+            go(&f);
+            assert_string_equal(run_summary(f.run).fingerprint, "");
+            hits = hits_of(&f, "raft.snapshot_of_earlier_term");
+        }
+        teardown(&f);
+    }
+    assert_true(hits > 0);
 }
 
 /* Returns how many committed entries a slow member has not applied 0.2 s after a pause. */
@@ -375,6 +413,7 @@ int main(void)
         cmocka_unit_test(test_medium_runs_soon_have_each_pair_of_random_requests_and_faults),
         cmocka_unit_test(test_a_trait_has_faults_begin_in_pairs),
         cmocka_unit_test(test_slow_turns_come_with_few_keys_in_a_turn),
+        cmocka_unit_test(test_a_slow_catch_up_installs_snapshots_of_earlier_terms),
         cmocka_unit_test(test_few_keys_in_a_turn_also_mean_few_entries),
         cmocka_unit_test(test_some_calm_runs_stop_the_leader_once),
         cmocka_unit_test(test_a_focus_sends_no_writes_that_the_scenario_lacks),

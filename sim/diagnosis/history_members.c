@@ -27,7 +27,8 @@ static bool heals(const struct scenario *s, const struct row *row, size_t step)
     }
     const struct action *heal = &s->steps[row->step].action;
     const struct action *fault = &s->steps[step].action;
-    const bool is_of_links = fault->kind == ACTION_PARTITION || fault->kind == ACTION_LINK;
+    const bool is_of_links = fault->kind == ACTION_PARTITION || fault->kind == ACTION_LINK ||
+                             (fault->kind == ACTION_CALL && call_fault_is_delay(fault->call.fault));
     return heal->heal_all ? is_of_links : heal->heal_step == step;
 }
 

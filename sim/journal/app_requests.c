@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "journal/call_keys.h"
 #include "journal/call_parts.h"
 #include "journal/journal.h"
 #include "journal/root_login.h"
@@ -143,16 +144,26 @@ static void add_loss(struct app_decoder *d, struct app_loss loss)
     *PUSH(d->journal, d->view->requests.losses) = loss;
 }
 
-static void add_request(struct app_decoder *d, struct open_call *call, uint64_t target)
+static void note(struct app_decoder *d, enum call_moment moment, const struct app_request *request)
+{
+    if (d->noted != NULL) {
+        d->noted(d, moment, app_request_name(request), request->keys);
+    }
+}
+
+static void add_request(struct app_decoder *d, struct open_call *call, uint64_t target,
+                        const char *keys)
 {
     struct app_requests *all = &d->view->requests;
     *PUSH(d->journal, call->requests) = all->list.count;
     *PUSH(d->journal, all->list) = (struct app_request){.sent_ns = journal_now(d->journal),
                                                         .end_ns = INT64_MAX,
                                                         .member = call->member,
+                                                        .keys = keys,
                                                         .target = target,
                                                         .call = call->logged,
                                                         .method = (uint8_t)call->method};
+    note(d, CALL_SENT, &all->list.items[all->list.count - 1]);
 }
 
 /* Ends the oldest open request of the call. Returns its index; SIZE_MAX: there is none. */
@@ -168,6 +179,9 @@ static size_t end_request(struct app_decoder *d, struct open_call *call, enum ap
     request->result = (uint8_t)result;
     request->error = error;
     request->is_denied = blames_credentials(error);
+    if (result != APP_REJECTED) {
+        note(d, result == APP_SERVED ? CALL_SERVED : CALL_UNANSWERED, request);
+    }
     return index;
 }
 
@@ -223,6 +237,14 @@ static const char *why_canceled(const struct app_decoder *d, const Etcdserverpb_
                                      : "the member gave no reason";
 }
 
+static void note_events(struct app_decoder *d, size_t request, const Etcdserverpb__WatchResponse *r)
+{
+    if (d->noted != NULL && r->n_events > 0) {
+        const char *watched = d->view->requests.list.items[request].keys;
+        d->noted(d, CALL_SERVED, APP_CALL_WATCH_EVENT, call_keys_of(d->journal, watched, &r->base));
+    }
+}
+
 static void read_watch_response(struct app_decoder *d, struct open_call *call,
                                 const Etcdserverpb__WatchResponse *r)
 {
@@ -244,6 +266,7 @@ static void read_watch_response(struct app_decoder *d, struct open_call *call,
         ARRAY_EACH (watch, call->watches) {
             if (watch->id == r->watch_id) {
                 app_watch_note_event(d, watch->request);
+                note_events(d, watch->request, r);
             }
             if (watch->id == r->watch_id || r->watch_id == ALL_WATCHES) {
                 app_keys_note_watch(d, watch->request, r);
@@ -292,11 +315,14 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
     bool is_needed = may_write_as_leader || app_keys_need(d, method) || method == METHOD_WATCH ||
                      method == METHOD_LEASE_KEEP_ALIVE || method == METHOD_LEASE_REVOKE ||
                      method == METHOD_MEMBER_PROMOTE || method == METHOD_MEMBER_UPDATE;
-    void *request = is_needed ? unpack(d, call_methods[method]->request, bytes) : NULL;
+    const bool needs_keys = d->records_keys && method_has_keys(method);
+    void *request =
+        is_needed || needs_keys ? unpack(d, call_methods[method]->request, bytes) : NULL;
     const Etcdserverpb__WatchRequest *watch = method == METHOD_WATCH ? request : NULL;
     if (watch == NULL ||
         watch->request_union_case == ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
-        add_request(d, call, changed_member(method, request));
+        add_request(d, call, changed_member(method, request),
+                    needs_keys ? call_keys_of(d->journal, "", request) : "");
         if (watch != NULL) {
             app_keys_request_watch(d, d->view->requests.list.count - 1, watch->create_request);
         }
@@ -347,7 +373,7 @@ static void take_stream_response(struct app_decoder *d, struct open_call *call, 
     pb_free(d->journal->mem, response);
 }
 
-static enum call_method method_of(const struct client_event *event)
+enum call_method app_method_of(const struct client_event *event)
 {
     enum call_method method = 0;
     while (method + 1 < METHOD_COUNT && call_methods[method] != event->method) {
@@ -359,13 +385,13 @@ static enum call_method method_of(const struct client_event *event)
 /* The requests of Auth have passwords, and its responses come without their content. */
 static bool is_logged(const struct app_decoder *d, const struct client_event *event)
 {
-    return d->log != NULL && event->kind != CLIENT_NOTE && !is_of_auth(method_of(event));
+    return d->log != NULL && event->kind != CLIENT_NOTE && !is_of_auth(app_method_of(event));
 }
 
 static void begin_call(struct app_decoder *d, const struct client_event *event)
 {
     struct open_call *call = mem_zalloc(d->journal->mem, 1, sizeof(*call));
-    call->method = method_of(event);
+    call->method = app_method_of(event);
     call->member = member_at(d, address_of(event));
     call->logged =
         is_logged(d, event) ? (uint32_t)d->journal->instance_calls.calls.count - 1 : CALL_NONE;
@@ -377,7 +403,7 @@ static void begin_call(struct app_decoder *d, const struct client_event *event)
     }
 }
 
-static enum app_result result_of(const struct client_event *event)
+enum app_result app_result_of(const struct client_event *event)
 {
     const struct call call = {.end = CALL_END_ERROR, .status = (uint8_t)event->status};
     /* A response of the JSON API that is too large to convert comes as an error. */
@@ -415,7 +441,7 @@ static void end_call(struct app_decoder *d, struct open_call *call,
                      const struct client_event *event)
 {
     bool is_stream = call->method == METHOD_WATCH || call->method == METHOD_LEASE_KEEP_ALIVE;
-    enum app_result result = result_of(event);
+    enum app_result result = app_result_of(event);
     const char *error = result != APP_SERVED ? shown_error(d, event->bytes) : NULL;
     if (is_stream && event->status == GRPC_OK) {
         result = APP_FAILED;
@@ -589,6 +615,7 @@ void app_decoder_note_dial(struct app_decoder *d, struct slice address, struct a
 {
     dial.end_ns = journal_now(d->journal);
     dial.member = member_at(d, address);
+    dial.keys = "";
     dial.call = CALL_NONE;
     dial.method = APP_CONNECT;
     if (dial.result == APP_FAILED && d->stopped_ns != 0 && dial.sent_ns <= d->stopped_ns) {

@@ -1,4 +1,5 @@
 /* Keeps the lists of machines and tasks, and passes everything else to the driver. */
+#include "platform/call_filter.h"
 #include "platform/ops.h"
 
 #include "base/probe.h"
@@ -166,6 +167,11 @@ void platform_report_dials(struct platform *platform)
     if (platform->driver->report_dials != NULL) {
         platform->driver->report_dials(platform);
     }
+}
+
+void platform_release(struct platform *platform, const void *holder)
+{
+    platform->driver->release(platform, holder);
 }
 
 void task_report_broken_connections(struct task *task)

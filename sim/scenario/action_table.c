@@ -22,6 +22,11 @@ static bool runbook_lasts(const struct action *a)
     return a->runbook.fault == RUNBOOK_INTERRUPT;
 }
 
+static bool call_lasts(const struct action *a)
+{
+    return call_fault_is_delay(a->call.fault);
+}
+
 static unsigned start_effects(const struct action *a)
 {
     return a->dir != DIR_OWN ? DAMAGES_DATA : 0;
@@ -118,6 +123,8 @@ const struct action_row action_rows[] = {
                              .effects = ENDS_PROCESS | SILENCES_HOST},
     [ACTION_BACKUP] = {.key = "backup"},
     [ACTION_RUNBOOK] = {.key = "runbook", .end = ENDS_AFTER_FOR, .lasts = runbook_lasts},
+    /* It hits one connection of an application, so the cluster owes all other clients the same. */
+    [ACTION_CALL] = {.key = "link", .failure = "call", .end = ENDS_BY_HEAL, .lasts = call_lasts},
 };
 _Static_assert(sizeof(action_rows) / sizeof(action_rows[0]) == ACTION_KINDS,
                "each kind of action needs a row");

@@ -216,6 +216,7 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
     case ACTION_DISCOVERY: buf_add_str(buf, "crash of the discovery service"); break;
     case ACTION_BACKUP: buf_printf(buf, "backup to %s", a->backup_path); break;
     case ACTION_RUNBOOK: runbook_title(&a->runbook, buf); break;
+    case ACTION_CALL: call_step_title(s, &a->call, buf); break;
     case ACTION_CLOCK:
     case ACTION_CPU:
         buf_printf(buf, "%s of ", action_rows[a->kind].key);

@@ -221,6 +221,17 @@ void pattern_check(struct parser *p, const char *pattern, struct position at, co
 bool host_at(struct parser *p, const char *word, struct position at, struct who *out);
 bool value_hosts(struct parser *p, const struct tree *t, struct who_list *out);
 
+/* app_calls.c: the parts of a call of an application */
+bool call_sender_at(struct parser *p, const char *word, struct position at,
+                    struct call_selector *s);
+bool call_method_at(struct parser *p, const char *word, struct position at);
+bool call_pattern_at(struct parser *p, struct slice text, struct position at,
+                     struct call_selector *s);
+/* Reports parts that cannot match any request, or with `is_of_response` any response. */
+bool call_selector_check(struct parser *p, const struct call_selector *s, bool is_of_response,
+                         struct position at);
+void call_step_title(const struct scenario *s, const struct call_action *a, struct buf *title);
+
 /* link_ends.c */
 /* These two also accept words for machines, and with `control` the command after `--`. */
 bool link_end_at(struct parser *p, const char *word, struct position at, struct who *out);

@@ -12,13 +12,14 @@
 #include "parser.h"
 
 #include "base/fmt.h"
+#include "base/text.h"
 #include "scenario/name.h"
 
 #define WORD_MAX       (SCENARIO_MEMBER_NAME_MAX + 1)
 #define DEPTH_MAX      32
 #define NODES_MAX      256
 #define ROLE_COUNT     5
-#define FUNCTION_COUNT 21
+#define FUNCTION_COUNT 24
 
 enum type {
     TYPE_BAD,
@@ -155,19 +156,84 @@ static bool is_of_apps(enum predicate_op op)
     return op == PRED_READY || op == PRED_LEADERS || op == PRED_PRINTED;
 }
 
-/* Reads the second argument of `printed`. It ends at the next quote of its kind. */
-static void parse_pattern(struct lexer *x, struct predicate *n)
+/* Reads a text in quotes, which ends at the next quote of its kind. */
+static bool take_quoted(struct lexer *x, struct slice *quoted)
 {
-    bool opens = take(x, ",") && (take(x, "\"") || take(x, "'"));
+    const bool opens = take(x, "\"") || take(x, "'");
     const char *text = x->t->text + x->i;
     const char *end = opens ? strchr(text, text[-1]) : NULL;
-    if (end == NULL) {
+    if (end != NULL) {
+        *quoted = slice_of(text, (size_t)(end - text));
+        x->i += quoted->len + 1;
+    }
+    return end != NULL;
+}
+
+/* Reads the second argument of `printed`. */
+static void parse_pattern(struct lexer *x, struct predicate *n)
+{
+    struct slice text;
+    if (!take(x, ",") || !take_quoted(x, &text)) {
         fail(x, x->i, "a pattern in quotes is missing here: printed(cache.1, \"^connected\")");
         return;
     }
-    n->pattern = mem_strdup(x->p->mem, text, (size_t)(end - text));
-    pattern_check(x->p, n->pattern, tree_at(x->t, x->i), "the pattern of `printed`");
-    x->i += (size_t)(end - text) + 1;
+    n->pattern = text_copy_slice(x->p->mem, text);
+    pattern_check(x->p, n->pattern, tree_at(x->t, x->i - text.len - 1), "the pattern of `printed`");
+}
+
+#define CALL_FORM "write a call as in sent(worker, Put), or sent(worker.1, Put, \"/jobs/*\", 3)"
+
+static bool parse_sender_and_method(struct lexer *x, struct call_selector *call)
+{
+    char word[WORD_MAX];
+    size_t len = take(x, "(") ? peek_word(x, word) : 0;
+    if (len > 0 && !call_sender_at(x->p, word, tree_at(x->t, x->i), call)) {
+        return false;
+    }
+    x->i += len;
+    len = len > 0 && take(x, ",") ? peek_word(x, word) : 0;
+    if (len == 0) {
+        fail(x, x->i, CALL_FORM);
+        return false;
+    }
+    const struct position at = tree_at(x->t, x->i);
+    x->i += len;
+    if (strcmp(word, "any") == 0) {
+        return true;
+    }
+    const char **method = mem_alloc(x->p->mem, sizeof(*method));
+    *method = text_copy(x->p->mem, word);
+    call->methods = (struct text_list){.items = method, .count = 1};
+    return call_method_at(x->p, word, at);
+}
+
+/* Reads the arguments of `sent`, `served` and `unanswered`. */
+static bool parse_call(struct lexer *x, struct predicate *n)
+{
+    struct call_selector *call = mem_alloc(x->p->mem, sizeof(*call));
+    struct slice key;
+    char word[WORD_MAX];
+    *call = (struct call_selector){.nth = 1};
+    n->call = call;
+    if (!parse_sender_and_method(x, call)) {
+        return false;
+    }
+    bool has_more = take(x, ",");
+    if (has_more && take_quoted(x, &key)) {
+        if (!call_pattern_at(x->p, key, tree_at(x->t, x->i - key.len - 1), call)) {
+            return false;
+        }
+        has_more = take(x, ",");
+    }
+    const size_t len = has_more ? peek_word(x, word) : 0;
+    const bool lacks_number =
+        has_more && (slice_to_u64(slice_str(word), &call->nth) != 0 || call->nth == 0);
+    x->i += lacks_number ? 0 : len;
+    if (lacks_number || !take(x, ")")) {
+        fail(x, x->i, CALL_FORM);
+        return false;
+    }
+    return call_selector_check(x->p, call, n->value == CALL_SERVED, n->at);
 }
 
 static void check_instances(struct lexer *x, const struct predicate *n)
@@ -226,7 +292,7 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
     static const struct {
         const char *name;
         enum predicate_op op;
-        enum nemesis_aim event;
+        int value; /* enum nemesis_aim, or enum call_moment */
     } functions[FUNCTION_COUNT] = {{"role", PRED_ROLE, 0},
                                    {"term", PRED_TERM, 0},
                                    {"commit", PRED_COMMIT, 0},
@@ -239,6 +305,9 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                                    {"printed", PRED_PRINTED, 0},
                                    {"leaders", PRED_LEADERS, 0},
                                    {"disk-ops", PRED_DISK_OPS, 0},
+                                   {"sent", PRED_CALL, CALL_SENT},
+                                   {"served", PRED_CALL, CALL_SERVED},
+                                   {"unanswered", PRED_CALL, CALL_UNANSWERED},
                                    {"election", PRED_EVENT, AIM_ELECTION},
                                    {"vote", PRED_EVENT, AIM_VOTE},
                                    {"change", PRED_EVENT, AIM_CHANGE},
@@ -259,13 +328,15 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
     for (size_t i = 0; i < FUNCTION_COUNT; i++) {
         /* A member may be named like an event, a function of applications, or `stopping`. */
         bool is_free = is_of_apps(functions[i].op) || functions[i].op == PRED_EVENT ||
-                       functions[i].op == PRED_STOPPING;
+                       functions[i].op == PRED_CALL || functions[i].op == PRED_STOPPING;
         if (strcmp(word, functions[i].name) == 0 && (!is_free || x->t->text[start + len] == '(')) {
             struct predicate *n = node(x, functions[i].op, start);
-            n->value = functions[i].event;
+            n->value = functions[i].value;
             x->i += len;
             if (n->op == PRED_APPLIED && x->t->text[x->i] != '(') {
                 n->who.kind = WHO_ALL;
+            } else if (n->op == PRED_CALL) {
+                x->failed = !parse_call(x, n) || x->failed;
             } else {
                 parse_argument(x, n);
             }

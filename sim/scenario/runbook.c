@@ -134,7 +134,11 @@ void action_interrupt(struct parser *p, void *into, const struct tree *t)
 
 void action_lose_response(struct parser *p, void *into, const struct tree *t)
 {
-    read_action(p, into, t, RUNBOOK_LOSE_RESPONSE);
+    if (t->kind == TREE_MAP || (!p->s->runbook && p->s->app_count > 0)) {
+        call_step_read(p, into, t, CALL_LOSE_RESPONSE);
+    } else {
+        read_action(p, into, t, RUNBOOK_LOSE_RESPONSE);
+    }
 }
 
 void action_fail_start(struct parser *p, void *into, const struct tree *t)

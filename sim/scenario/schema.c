@@ -214,6 +214,7 @@ void scenario_schema(struct buf *out)
     disk_schema(&j);
     machine_schema(&j);
     failpoints_schema(&j);
+    app_calls_schema(&j);
     expects_schema(&j);
     reaches_schema(&j);
     json_object_end(&j);

@@ -385,8 +385,15 @@ static const struct key_rule own_keys[] = {
      "Waits for the end of the runbook's nth command that changes something; 0: for its beginning"},
     {"interrupt", action_interrupt, "1..1000",
      "Kills the runbook after that command; after `for` it runs again from its beginning"},
-    {"lose-response", action_lose_response, "1..1000",
-     "Lets that command take effect, and resets its connection in place of the response"},
+    {"lose-response", action_lose_response, "1..1000 | application-call",
+     "Lets that command, or an application's call, take effect, and resets its connection in place "
+     "of the response"},
+    {"lose-request", action_lose_request, "application-call",
+     "Resets the connection of an application's call in place of delivering its request"},
+    {"delay-request", action_delay_request, "application-call",
+     "Holds the request of an application's call, and what follows it, until `for` ends"},
+    {"delay-response", action_delay_response, "application-call",
+     "Holds the response to an application's call, and what follows it, until `for` ends"},
     {"fail-start", action_fail_start, "1..1000",
      "Fails the start of etcd that this command asks for"},
     {"slow-start", action_slow_start, "1..1000",
@@ -420,6 +427,8 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
     command_check(p, &r);
     instances_check_step(p, r.step);
     link_ends_check(p, &r.step->action);
+    /* A run whose call has not come is undecided, also if the file is a recording. */
+    r.is_strict |= r.step->action.kind == ACTION_CALL;
     r.step->drawn = p->s->from.given && !r.is_strict && r.expect == NULL && !r.step->expect.present;
     if (r.action == NULL && r.at == NULL && r.after == NULL && r.when == NULL && r.every == NULL &&
         r.step->label == NULL && r.step->relay_part != RELAY_CHECK && p->m->count == before) {

@@ -51,6 +51,13 @@ void action_compact(struct parser *p, void *into, const struct tree *t);
 /* calls.c: requests of the API. */
 void action_calls(struct parser *p, void *into, const struct tree *t);
 
+/* app_calls.c: faults at a call of an application. */
+void call_step_read(struct parser *p, struct step_reading *r, const struct tree *t,
+                    enum call_fault fault);
+void action_lose_request(struct parser *p, void *into, const struct tree *t);
+void action_delay_request(struct parser *p, void *into, const struct tree *t);
+void action_delay_response(struct parser *p, void *into, const struct tree *t);
+
 /* failpoints.c */
 bool failpoint_is_meant(const struct tree *t);
 void failpoint_read(struct parser *p, struct step_reading *r, const struct tree *t,

@@ -43,7 +43,7 @@ static bool could_serve(const struct journal *journal, const struct op *op, int6
     }
     ARRAY_EACH (fault, journal->faults) {
         bool lasts = fault->to_ns == NEVER_NS && !fault->once;
-        if (fault_harms(fault) && fault->from_ns <= op->return_ns &&
+        if (fault_harms(fault) && !fault->hits_one_call && fault->from_ns <= op->return_ns &&
             (lasts || MAX(fault->from_ns, fault->to_ns) + fault->lag_ns >= served_ns)) {
             return false;
         }

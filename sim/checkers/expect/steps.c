@@ -315,7 +315,9 @@ void check_leftovers(const struct facts *facts)
         struct step_record *st = &journal->steps[i];
         const struct trigger *trigger = &journal->s->steps[i].trigger;
         bool recurs = trigger->kind == TRIGGER_EVERY || trigger->each;
-        is_blocked |= st->checked && !st->met && st->finished_ns == NEVER_NS;
+        /* A call that has not come makes the run undecided. */
+        bool lacks_call = journal->s->steps[i].action.kind == ACTION_CALL && st->firings > 0;
+        is_blocked |= (lacks_call || (st->checked && !st->met)) && st->finished_ns == NEVER_NS;
         if (timeline_is_cut(journal) ? !has_failed_already(journal, i)
                                      : is_blocked && st->phase == STEP_WAITING) {
             continue;

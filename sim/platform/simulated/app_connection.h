@@ -3,6 +3,7 @@
 #define SIMULATED_APP_CONNECTION_H
 
 #include "impl.h"
+#include "platform/call_filter.h"
 
 struct app_connection {
     struct traffic *traffic; /* NULL: its calls are not read */
@@ -15,6 +16,7 @@ struct app_connection {
     bool was_reported;       /* as still waiting at the end of the timeline */
     bool has_reported_end;
     struct watched *watched; /* see app_watch.c; NULL: it is not watched */
+    struct wire *wire;       /* see app_call_faults.c; NULL: no fault can hit its calls */
 };
 
 /* app_requests.c */
@@ -30,6 +32,12 @@ void dials_note_handshake(struct simulated *sim, struct native_connection *c);
 void dials_note_end(struct simulated *sim, struct native_connection *c);
 void dials_note_exit(struct simulated *sim, struct node *node, uint32_t process);
 
+/* app_call_faults.c. The first two are those of struct native_tap. */
+bool call_faults_intercepts(struct native_tap *tap, const struct native_connection *c);
+void call_faults_intercept(struct native_tap *tap, struct native_connection *c,
+                           enum native_passage passage, struct slice bytes);
+void call_faults_note_end(struct simulated *sim, struct native_connection *c);
+
 /* app_connection_ends.c: to be called before the calls of a connection to a member are ended. */
 void connection_ends_note_close(struct simulated *sim, struct native_connection *c);
 
@@ -43,6 +51,11 @@ bool watch_begin_login(struct simulated *sim, struct native_connection *c);
  */
 struct observer *watch_calls(struct simulated *sim, struct native_connection *c,
                              struct traffic *traffic, struct observer *next);
+/* Gets the calls of the connection on their way, as `traffic` has read them. */
+void watch_filter_call(struct simulated *sim, struct native_connection *c,
+                       const struct passing_call *call, const struct traffic *traffic);
+/* To be called when the server has sent its last byte. */
+void watch_filter_end(struct simulated *sim, struct native_connection *c);
 /* To be called after the calls of the connection have ended. */
 void watch_note_end(struct simulated *sim, struct native_connection *c);
 void watch_note_exit(struct simulated *sim, struct node *node, uint32_t process, int code);

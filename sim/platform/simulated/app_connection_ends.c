@@ -9,7 +9,7 @@ static void report_end(struct simulated *sim, struct native_connection *c, bool 
     if (own->traffic == NULL || own->has_reported_end || task->reported == NULL) {
         return;
     }
-    int64_t broken_ns = c->is_lost ? sim->platform.engine->now_ns : native_connection_broken_ns(c);
+    int64_t broken_ns = native_connection_broken_ns(c);
     /* Only the end of an established connection makes an idle gRPC client connect again. */
     const bool was_grpc = own->may_be_grpc && !own->awaits_settings;
     const struct task_connection_end end = {.connection = own->traffic,

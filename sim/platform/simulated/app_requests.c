@@ -123,7 +123,6 @@ static struct traffic *begin_reading(struct simulated *sim, struct native_connec
     } else {
         traffic_listen(traffic, watched != NULL ? watch_calls(sim, c, traffic, listener) : listener,
                        endpoint);
-        traffic_allow_loss(traffic, &t->task.loses_response);
     }
     return traffic;
 }
@@ -151,20 +150,6 @@ static void note_traffic(struct simulated *sim, const struct native_connection *
     }
 }
 
-static void note_loss(struct simulated *sim, struct native_connection *c, enum traffic_loss loss)
-{
-    struct task *task = &app_task_of(sim, c)->task;
-    c->is_withheld = loss == TRAFFIC_WITHHOLDS;
-    if (loss == TRAFFIC_LOST && sim->platform.watch != NULL) {
-        c->is_lost = true; /* the watch knows */
-    } else if (loss == TRAFFIC_LOST && !c->is_lost) {
-        const struct task_report lost = {.kind = REPORT_RESPONSE_LOST,
-                                         .text = slice_str(app_member_of(sim, c)->name)};
-        c->is_lost = true;
-        task->reported(task, &lost, task->data);
-    }
-}
-
 static void read_calls(struct simulated *sim, struct native_connection *c, bool answer,
                        struct slice bytes)
 {
@@ -174,7 +159,6 @@ static void read_calls(struct simulated *sim, struct native_connection *c, bool 
     } else if (!traffic_read(traffic, answer, bytes)) {
         unread_note(sim, c, "it has bytes that are not valid HTTP");
     }
-    note_loss(sim, c, traffic_loss(traffic));
 }
 
 static void look(struct native_tap *tap, struct native_connection *c, bool answer,
@@ -251,6 +235,7 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
         }
         traffic_free(own->traffic);
     }
+    call_faults_note_end(sim, c);
     watch_note_end(sim, c);
     mem_free(sim->platform.mem, own);
 }
@@ -270,6 +255,8 @@ struct native_tap *app_requests_tap(struct simulated *sim)
                                                 .decrypts = decrypts,
                                                 .wrote = on_wrote,
                                                 .read = on_read,
+                                                .intercepts = call_faults_intercepts,
+                                                .intercept = call_faults_intercept,
                                                 .established = on_established,
                                                 .ended = on_ended,
                                                 .client_ended = on_client_ended,

@@ -1,6 +1,7 @@
 /* Tells platform.watch what applications do. */
 #include "app_connection.h"
 #include "child/process_events.h"
+#include "client/event.h"
 #include "native/channel.h"
 #include "platform/program_watch.h"
 #include "traffic/traffic.h"
@@ -12,6 +13,10 @@ struct watched {
     struct traffic *traffic; /* NULL: it is a login */
     struct observer listener;
     struct observer *next;
+    /* The call whose response may be lost, and its traffic_call_number; 0: none. */
+    const void *chosen;
+    uint64_t chosen_number;
+    bool is_lost_at_end;
 };
 
 static bool is_loopback(const char *address)
@@ -41,12 +46,11 @@ const struct machine *watch_server_of(const struct simulated *sim,
 static void lose_response(struct watched_connection *connection, const void *call)
 {
     struct watched *w = container_of(connection, struct watched, connection);
-    if (w->traffic != NULL) {
-        traffic_lose_response(w->traffic, call);
-        w->native->is_withheld = traffic_loss(w->traffic) == TRAFFIC_WITHHOLDS;
-        w->native->loses_only_end = traffic_loses_only_end(w->traffic);
-    } else {
-        w->native->is_withheld = w->native->is_lost_at_end = true;
+    if (w->traffic == NULL) {
+        w->native->is_undecided = w->is_lost_at_end = true;
+    } else if (w->chosen_number == 0) {
+        w->chosen = call;
+        w->chosen_number = traffic_call_number(call);
     }
 }
 
@@ -87,25 +91,69 @@ bool watch_begin_login(struct simulated *sim, struct native_connection *c)
     return true;
 }
 
-static void on_call(struct observer *observer, const struct client_event *event)
+static void tell(struct watched *w, const struct traffic *traffic, const struct client_event *event)
 {
-    struct watched *w = container_of(observer, struct watched, listener);
     struct watched_connection *c = &w->connection;
-    const struct traffic_request request = traffic_request(w->traffic);
-    if (w->next != NULL) {
-        w->next->call(w->next, event);
-    }
+    const struct traffic_request request = traffic_request(traffic);
     c->verb = request.verb;
     c->path = request.path;
     c->body = request.body;
     c->status = request.status;
-    c->has_lost_response = traffic_loss(w->traffic) == TRAFFIC_LOST;
     w->sim->platform.watch->call(w->sim->platform.watch, c, event);
 }
 
-static bool confirms_loss(void *watch)
+static void on_call(struct observer *observer, const struct client_event *event)
 {
-    return ((struct program_watch *)watch)->confirms_loss(watch);
+    struct watched *w = container_of(observer, struct watched, listener);
+    if (w->next != NULL) {
+        w->next->call(w->next, event);
+    }
+    if (event->call == w->chosen &&
+        (event->kind == CLIENT_FINISHED || event->kind == CLIENT_ABANDONED)) {
+        w->chosen_number = 0;
+    }
+    tell(w, w->traffic, event);
+}
+
+/* The watch learns of the end of the chosen call at once, because its next decision depends on the
+ * order of the responses. Only a snapshot that passes has to be read first. */
+void watch_filter_call(struct simulated *sim, struct native_connection *c,
+                       const struct passing_call *call, const struct traffic *traffic)
+{
+    struct watched *w = app_connection_of(sim, c)->watched;
+    struct client_event event = *call->event;
+    if (w == NULL || !call->can_be_hit || w->chosen_number != traffic_call_number(event.call)) {
+        return;
+    }
+    if (event.kind == CLIENT_QUEUED) {
+        call->await_response(call);
+    }
+    if (event.kind != CLIENT_FINISHED) {
+        return;
+    }
+    const bool has_succeeded =
+        event.status == GRPC_OK &&
+        (event.method != NULL || slice_starts_with(traffic_request(traffic).status, "2"));
+    event.call = w->chosen;
+    w->chosen_number = 0;
+    if (has_succeeded && sim->platform.watch->confirms_loss(sim->platform.watch)) {
+        call->lose(call);
+        w->connection.has_lost_response = true;
+        event.kind = CLIENT_ABANDONED;
+        tell(w, traffic, &event);
+        w->connection.has_lost_response = false;
+    } else if (event.method != &client_snapshot) {
+        tell(w, traffic, &event);
+    }
+}
+
+void watch_filter_end(struct simulated *sim, struct native_connection *c)
+{
+    struct watched *w = app_connection_of(sim, c)->watched;
+    if (w != NULL && w->is_lost_at_end) {
+        w->connection.has_lost_response = true;
+        native_connection_reset(c, false);
+    }
 }
 
 struct observer *watch_calls(struct simulated *sim, struct native_connection *c,
@@ -115,7 +163,6 @@ struct observer *watch_calls(struct simulated *sim, struct native_connection *c,
     w->traffic = traffic;
     w->listener.call = on_call;
     w->next = next;
-    traffic_confirm_losses(traffic, confirms_loss, sim->platform.watch);
     return &w->listener;
 }
 
@@ -123,7 +170,6 @@ void watch_note_end(struct simulated *sim, struct native_connection *c)
 {
     struct watched *w = app_connection_of(sim, c)->watched;
     if (w != NULL && w->traffic == NULL && !sim->detached) {
-        w->connection.has_lost_response = c->is_lost;
         sim->platform.watch->logged_out(sim->platform.watch, &w->connection);
     }
     mem_free(sim->platform.mem, w);

@@ -108,6 +108,9 @@ bool machine_is_operated(const struct machine *machine);
 /* app_requests.c */
 struct native_tap *app_requests_tap(struct simulated *sim);
 
+/* app_call_faults.c */
+void call_faults_release(struct platform *platform, const void *holder);
+
 /* app_connection_ends.c */
 void connection_ends_report_broken(struct task *task);
 

@@ -535,6 +535,7 @@ static const struct platform_ops driver = {
     .stand_in_exit = applications_stand_in_exit,
     .report_dials = dials_report_waiting,
     .report_broken_connections = connection_ends_report_broken,
+    .release = call_faults_release,
 };
 
 struct platform *simulated_new(struct mem *mem, const struct simulated_options *options)

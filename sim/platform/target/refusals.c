@@ -133,6 +133,14 @@ static bool logs_events(const struct target *target)
     return target != NULL && (target->etcd || target->driver != NULL);
 }
 
+static void need_calls(struct checking *c, struct position at)
+{
+    const bool has_tls = target_tls_scope(c->target, c->s) == TLS_ALL || c->s->has_tls_port;
+    if (need(c, at, SEES_CALLS) && has_tls && !target_can(c->target, DECRYPTS_TLS)) {
+        refuse(c, at, "with TLS, only --on sim:etcd sees the calls of applications");
+    }
+}
+
 static void check_predicate(struct checking *c, const struct predicate *p)
 {
     if (p == NULL) {
@@ -140,6 +148,8 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     }
     if (p->op == PRED_DISK_OPS) {
         need(c, p->at, CAN_FAULT_DISKS);
+    } else if (p->op == PRED_CALL) {
+        need_calls(c, p->at);
     } else if (p->op == PRED_PRINTED && !who_is_instance(&p->who) && !logs_events(c->target)) {
         refuse(c, p->at,
                "`printed` reads the log of etcd or a store; quorated logs only its errors");
@@ -287,6 +297,7 @@ static void check_fault(struct checking *c, const struct action *a)
         }
         check_disk(c, &a->disk);
         break;
+    case ACTION_CALL: need_calls(c, a->at); break;
     case ACTION_DNS: need(c, a->at, HAS_DNS); break;
     case ACTION_CLOCK: need(c, a->at, CAN_SHIFT_CLOCKS); break;
     case ACTION_CPU: need(c, a->at, CAN_SLOW_PROCESSORS); break;

@@ -1,6 +1,5 @@
 /* Reads the frames of HTTP/2 (RFC 9113), and the messages of gRPC or other bodies in them. */
 #include "base/text.h"
-#include "engine/engine.h"
 #include "impl.h"
 
 #define FRAME_HEAD_BYTES   9
@@ -128,7 +127,7 @@ static void read_messages(struct traffic *t, bool answer, struct stream *s, stru
         }
         if (len > MESSAGE_BYTES_MAX || held->ptr[0] != 0) { /* or it is compressed */
             buf_printf(&words, "(%zu bytes)", len);
-        } else if (s->exchange.call.types[answer] != NULL && engine_traced(t->engine)) {
+        } else if (s->exchange.call.types[answer] != NULL && traffic_is_traced(t)) {
             words_of_protobuf(s->exchange.call.types[answer],
                               slice_of(held->ptr + MESSAGE_HEAD_BYTES, len), &words);
         }

@@ -26,9 +26,8 @@ struct observed_call {
     const struct client_method *method; /* NULL: it is not reported */
     bool needs_leader;
     bool is_open; /* it was reported as sent, and not yet as ended */
-    bool loses_response;
-    bool takes_wanted_loss; /* see traffic_allow_loss */
-    bool has_status;        /* from gRPC */
+    uint64_t number;
+    bool has_status; /* from gRPC */
     uint64_t status;
     struct buf token;
     struct buf error;
@@ -51,13 +50,10 @@ enum stream_end {
 };
 
 struct traffic {
-    struct observer *observer;         /* NULL: none */
-    bool listens;                      /* see traffic_listen */
-    bool *is_loss_wanted;              /* NULL: never */
-    bool (*confirms_loss)(void *data); /* NULL: each one is confirmed */
-    void *loss_data;
-    bool loses_only_end;
-    enum traffic_loss loss;
+    struct observer *observer; /* NULL: none */
+    bool listens;              /* see traffic_listen */
+    bool reads_ahead;          /* see traffic_read_ahead */
+    uint64_t calls;            /* how many it has reported */
     char endpoint[NAME_BYTES];
     struct mem *mem;
     struct engine *engine;
@@ -86,6 +82,7 @@ struct traffic {
 };
 
 /* traffic.c */
+bool traffic_is_traced(const struct traffic *t);
 void traffic_tell(struct traffic *t, bool answer, const struct api_call *call, struct slice words);
 
 /* exchange.c */
@@ -102,6 +99,8 @@ bool frames_read(struct traffic *t, bool answer, struct slice bytes);
 void frames_free(struct traffic *t);
 
 /* observed.c */
+/* Returns the length of the JSON object with which the text begins; 0 if that is incomplete. */
+size_t json_object_len(struct slice text);
 /* Reports a body of the JSON API. `is_error`: it came with a status other than 200. */
 void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_error,
                    struct slice body);

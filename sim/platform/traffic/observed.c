@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "client/event.h"
 #include "client/newer.h"
-#include "engine/engine.h"
 #include "env/observer.h"
 #include "impl.h"
 
@@ -98,44 +97,9 @@ void traffic_listen(struct traffic *t, struct observer *observer, const char *en
     t->listens = true;
 }
 
-void traffic_allow_loss(struct traffic *t, bool *is_wanted)
+uint64_t traffic_call_number(const void *call)
 {
-    t->is_loss_wanted = is_wanted;
-}
-
-enum traffic_loss traffic_loss(const struct traffic *t)
-{
-    return t->loss;
-}
-
-bool traffic_loses_only_end(const struct traffic *t)
-{
-    return t->loses_only_end;
-}
-
-void traffic_lose_response(struct traffic *t, const void *call)
-{
-    if (t->loss == TRAFFIC_PASSES) {
-        t->loss = TRAFFIC_WITHHOLDS;
-        ((struct observed_call *)(uintptr_t)call)->loses_response = true;
-        t->loses_only_end = ((const struct observed_call *)call)->method == &client_snapshot;
-    }
-}
-
-void traffic_confirm_losses(struct traffic *t, bool (*confirms)(void *data), void *data)
-{
-    t->confirms_loss = confirms;
-    t->loss_data = data;
-}
-
-static void choose_for_loss(struct traffic *t, struct observed_call *call)
-{
-    if (t->is_loss_wanted != NULL && *t->is_loss_wanted && t->loss == TRAFFIC_PASSES &&
-        (call->method == &client_put || call->method == &client_txn)) {
-        *t->is_loss_wanted = false;
-        call->takes_wanted_loss = true;
-        traffic_lose_response(t, call);
-    }
+    return ((const struct observed_call *)call)->number;
 }
 
 /* gRPC writes some bytes of an error as %XX. */
@@ -209,6 +173,7 @@ void observed_open_other(struct traffic *t, struct observed_call *call)
 {
     if (t->observer != NULL && t->listens && !call->is_open) {
         call->is_open = true;
+        call->number = ++t->calls;
         report(t, call, (struct client_event){.kind = CLIENT_QUEUED});
     }
 }
@@ -228,7 +193,7 @@ void observed_message(struct traffic *t, struct observed_call *call, bool answer
     }
     if (!call->is_open) {
         call->is_open = true;
-        choose_for_loss(t, call);
+        call->number = ++t->calls;
         report(t, call, (struct client_event){.kind = CLIENT_QUEUED, .bytes = bytes});
         const char *token = call->token.len > 0 ? buf_cstr(&call->token) : NULL;
         report(t, call, (struct client_event){.kind = CLIENT_SENT, .user = token});
@@ -269,17 +234,6 @@ static struct client_event end_event(const struct observed_call *call, enum stre
 
 void observed_end(struct traffic *t, struct observed_call *call, enum stream_end end)
 {
-    if (t->observer != NULL && call->loses_response) {
-        bool has_succeeded = end == STREAM_FINISHED && call->status == GRPC_OK &&
-                             (call->method != NULL || t->exchange.status[0] == '2');
-        bool is_lost = has_succeeded && (call->takes_wanted_loss || t->confirms_loss == NULL ||
-                                         t->confirms_loss(t->loss_data));
-        t->loss = is_lost ? TRAFFIC_LOST : TRAFFIC_PASSES;
-        if (call->takes_wanted_loss) {
-            *t->is_loss_wanted |= !has_succeeded;
-        }
-        end = is_lost ? STREAM_BROKEN : end;
-    }
     if (t->observer != NULL && call->is_open) {
         report(t, call, end_event(call, end));
     }
@@ -295,26 +249,35 @@ void observed_end(struct traffic *t, struct observed_call *call, enum stream_end
 static bool is_content_unneeded(const struct traffic *t, const struct observed_call *call,
                                 struct slice response)
 {
-    return !engine_traced(t->engine) && !is_stream(call->method) && !call->loses_response &&
+    return !traffic_is_traced(t) && !is_stream(call->method) &&
            call->method != &client_lease_grant && call->method != &client_range &&
            call->method != &client_txn && slice_starts_with(response, "{\"header\"");
 }
 
-/* Returns the first JSON object of the text, and removes it from *rest. */
-static struct slice cut_object(struct slice *rest)
+size_t json_object_len(struct slice text)
 {
-    size_t len = 0;
     bool is_in_string = false;
-    for (int64_t depth = 0; len < rest->len && (len == 0 || depth > 0); len++) {
-        const uint8_t c = rest->ptr[len];
+    int64_t depth = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        const uint8_t c = text.ptr[i];
         if (c == '"') {
             is_in_string = !is_in_string;
         } else if (is_in_string) {
-            len += c == '\\' && len + 1 < rest->len;
-        } else if (c == '{' || c == '}') {
-            depth += c == '{' ? 1 : -1;
+            i += c == '\\';
+        } else if (c == '{') {
+            depth++;
+        } else if (c == '}' && --depth == 0) {
+            return i + 1;
         }
     }
+    return 0;
+}
+
+/* Returns the first JSON object of the text, or all of it, and removes that from *rest. */
+static struct slice cut_object(struct slice *rest)
+{
+    const size_t whole = json_object_len(*rest);
+    const size_t len = whole > 0 ? whole : rest->len;
     const struct slice object = slice_of(rest->ptr, len);
     *rest = text_trim(slice_from(*rest, len));
     return object;

@@ -44,8 +44,21 @@ void traffic_free(struct traffic *t)
     mem_free(t->mem, t);
 }
 
+void traffic_read_ahead(struct traffic *t)
+{
+    t->reads_ahead = true;
+}
+
+bool traffic_is_traced(const struct traffic *t)
+{
+    return !t->reads_ahead && engine_traced(t->engine);
+}
+
 void traffic_tell(struct traffic *t, bool answer, const struct api_call *call, struct slice words)
 {
+    if (t->reads_ahead) {
+        return;
+    }
     struct buf line = {.mem = t->mem};
     buf_printf(&line, "%s %s: ", answer ? "from" : "to", t->member);
     text_printable(&line, slice_str(call->name));
@@ -157,8 +170,10 @@ bool traffic_read(struct traffic *t, bool answer, struct slice bytes)
     t->kind = TRAFFIC_UNREADABLE;
     observed_open_other(t, &t->exchange.observed);
     observed_other(t, "", GRPC_UNKNOWN);
-    engine_trace(t->engine, t->node, "request",
-                 "to %s: the connection cannot be read; it may be encrypted", t->member);
+    if (!t->reads_ahead) {
+        engine_trace(t->engine, t->node, "request",
+                     "to %s: the connection cannot be read; it may be encrypted", t->member);
+    }
     return false;
 }
 

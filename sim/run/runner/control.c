@@ -89,15 +89,17 @@ static int lose_response(struct run *run, struct app_process *process, const cha
                          struct task_question *q)
 {
     if (!stands_alone(keys, LOSE_RESPONSE)) {
-        return respond(q, STATUS_INVALID, "send the word " LOSE_RESPONSE " alone\n");
+        return respond(q, STATUS_INVALID,
+                       "send the word " LOSE_RESPONSE
+                       " alone, or with a call such as {method: Put}\n");
     }
-    if (!run->journal->system->has_grpc_clients) {
+    if (!journal_can(run->journal, SEES_CALLS)) {
         return respond(q, STATUS_NOT_DONE, LOSE_RESPONSE " needs etcd's API\n");
     }
     if (journal_clients_have_tls(run->journal) && !journal_can(run->journal, DECRYPTS_TLS)) {
         return respond(q, STATUS_NOT_DONE, LOSE_RESPONSE " with TLS needs --on sim:etcd\n");
     }
-    process->task->loses_response = true;
+    lost_response_arm(run->timeline, (size_t)(process->view - run->journal->instances));
     return respond(q, STATUS_DONE,
                    "the response to your next successful Put or Txn will be lost\n");
 }
@@ -114,7 +116,7 @@ static int begin(struct run *run, struct app_process *process, const char *keys,
     if (run->journal->phase != RUN_TIMELINE) {
         return respond(q, STATUS_NOT_DONE, TIMELINE_OVER);
     }
-    if (starts_with_word(keys, LOSE_RESPONSE)) {
+    if (starts_with_word(keys, LOSE_RESPONSE) && strchr(keys, '{') == NULL) {
         return lose_response(run, process, keys, q);
     }
     if (starts_with_word(keys, UNDO_ALL)) {
@@ -133,6 +135,11 @@ static int conclude(struct run *run, size_t index, struct task_question *q)
 {
     const struct step *step = &run->s->steps[index];
     struct step_record *record = &run->journal->steps[index];
+    /* The application may have to make the call for which the step waits. */
+    if (step->action.kind == ACTION_CALL && record->phase == STEP_FIRED) {
+        buf_printf(q->response, "armed: %s\n", record->title);
+        return STATUS_DONE;
+    }
     if (record->finished_ns == NEVER_NS) {
         return run->journal->phase == RUN_TIMELINE ? STATUS_PENDING
                                                    : respond(q, STATUS_NOT_DONE, TIMELINE_OVER);

@@ -371,6 +371,7 @@ static void end_timeline(struct run *run)
     commands_end(run->timeline);
     runbook_end(run->timeline);
     failpoint_steps_end(run->timeline);
+    call_steps_end(run->timeline);
     steps_list_not_done(run->timeline);
     tcp_waits_add_caveat(run);
     checkers_timeline(run->checkers);

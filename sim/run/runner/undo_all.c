@@ -276,7 +276,7 @@ static void empty_further_members(const struct undoing *u)
 static void finish(struct undoing *u)
 {
     struct run *run = u->run;
-    lost_responses_withdraw(run->timeline); /* a write that has failed meanwhile arms it again */
+    lost_responses_withdraw(run->timeline);
     added_steps_forget(run);
     if (u->failure == NULL) {
         empty_further_members(u);

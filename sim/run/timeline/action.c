@@ -577,6 +577,7 @@ static const struct play plays[] = {
     [ACTION_POWER_OFF_AT] = {.begin = failpoint_step_begin, .undo = undo_end},
     [ACTION_BACKUP] = {.begin = backup_step_begin},
     [ACTION_RUNBOOK] = {.begin = runbook_step_begin, .end = runbook_step_end},
+    [ACTION_CALL] = {.begin = call_step_begin, .end = call_step_end},
 };
 _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
 
@@ -611,7 +612,8 @@ static void do_heal(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
     for (size_t i = 0; i < t->s->step_count; i++) {
-        bool of_links = plays[t->s->steps[i].action.kind].end == end_network;
+        bool of_links =
+            plays[t->s->steps[i].action.kind].end == end_network || t->steps[i].holds_call;
         bool meant = a->heal_all ? of_links : a->heal_step == i;
         if (meant && t->journal->steps[i].fired_ns != NEVER_NS) {
             action_end(t, i);
@@ -731,7 +733,8 @@ void action_do(struct timeline *t, size_t index)
     bool of_instances = instance_step_applies(t, a);
     bool of_members = !of_instances || members_meant(t, a) != 0;
     t->journal->steps[index].misses += of_members && play->hits != NULL && !play->hits(t, a);
-    if (a->kind != ACTION_WAIT && a->kind != ACTION_CTL && a->kind != ACTION_RUNBOOK) {
+    if (a->kind != ACTION_WAIT && a->kind != ACTION_CTL && a->kind != ACTION_RUNBOOK &&
+        a->kind != ACTION_CALL) {
         t->journal->steps[index].title = title_now(t, index, &title);
         journal_add_step_row(t->journal, ROW_SAYS_ACTION, members_involved(t, a),
                              t->journal->steps[index].title)

@@ -32,6 +32,7 @@ void app_process_init(struct app_process *process, struct timeline *t, size_t in
     process->is_undecoded = getenv("QUORATE_NO_APP_METRICS") != NULL;
     process->view->requests.keys = index < t->s->instance_count ? app_keys_new(t->mem) : NULL;
     app_decoder_init(&process->decoder, t->journal, process->view);
+    process->decoder.records_keys = index < t->s->instance_count;
 }
 
 void app_process_note(struct app_process *process, const char *line)
@@ -201,18 +202,6 @@ static bool is_decoded(const struct app_process *process)
            (process->timeline->journal->system->lacks & NEEDS_ETCD_API) == 0;
 }
 
-static void note_lost_response(struct app_process *process, struct slice member)
-{
-    struct journal *journal = process->timeline->journal;
-    const char *from = journal_shared(journal, member);
-    const char *link = text_printf(journal->mem, "%s -> %s", from, process->view->name);
-    struct fault *fault = journal_add_fault(journal, "lose-response", "link", link);
-    fault->title = text_printf(journal->mem, "lose the response to a write (%s)", link);
-    fault->once = true;
-    fault->to_ns = fault->from_ns;
-    journal_add_row(journal, ROW_PLAIN, "step", fault->title);
-}
-
 static void on_reported(struct task *task, const struct task_report *report, void *data)
 {
     struct app_process *process = data;
@@ -260,10 +249,6 @@ static void on_reported(struct task *task, const struct task_report *report, voi
     if (report->kind == REPORT_QUESTION) {
         process->timeline->events->step_asked(process->timeline->listener, process,
                                               report->question);
-        return;
-    }
-    if (report->kind == REPORT_RESPONSE_LOST) {
-        note_lost_response(process, report->text);
         return;
     }
     if (report->kind == REPORT_CHILD_LEFT) {
@@ -382,6 +367,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
     while (args[start.arg_count] != NULL) {
         start.arg_count++;
     }
+    call_conditions_follow(process);
     app_causes_reset(process);
     buf_clear(&process->tail);
     buf_clear(&process->panic);

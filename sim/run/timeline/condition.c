@@ -229,6 +229,7 @@ bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t sinc
     case PRED_STOPPING: return is_stopping(t, who_resolve(t, &p->who));
     case PRED_READY: return all_are_ready(t, &p->who);
     case PRED_PRINTED: return printed_since(t, p, since_ns);
+    case PRED_CALL: return call_came_since(t, p, since_ns);
     case PRED_PENDING: return is_pending(t);
     case PRED_EVENT: return has_happened(t, p, since_ns);
     default: UNREACHABLE();

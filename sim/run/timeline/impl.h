@@ -172,6 +172,20 @@ uint64_t overlaps_shared(const struct timeline *t, size_t index, size_t other, e
 /* Returns the hosts of the set whose process the end of the step may start, resume or stop. */
 uint64_t overlaps_undone(const struct timeline *t, size_t index, enum host_kind kind, uint64_t set);
 
+/* call_steps.c */
+void call_steps_make(struct timeline *t);
+void call_step_begin(struct timeline *t, size_t index);
+/* To be called when the timer `late` of an armed step fires. */
+void call_step_late(struct timeline *t, size_t index);
+void call_step_end(struct timeline *t, size_t index);
+
+/* call_conditions.c */
+/* Begins to note the calls that the condition names. `p` may be NULL. */
+void call_conditions_add(struct timeline *t, const struct predicate *p);
+/* To be called before the process starts. */
+void call_conditions_follow(struct app_process *process);
+bool call_came_since(const struct timeline *t, const struct predicate *p, int64_t since_ns);
+
 /* failpoints.c */
 void failpoints_make(struct timeline *t);
 void failpoint_step_begin(struct timeline *t, size_t index);

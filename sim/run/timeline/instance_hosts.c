@@ -170,13 +170,13 @@ void instances_survey(struct timeline *t)
 {
     instances_note_connections(t);
     app_checks_flush(t);
+    lost_responses_withdraw(t);
     for (size_t i = 0; i < t->journal->instance_count; i++) {
         struct app_process *process = process_at(t, i);
         struct instance_view *view = process->view;
         const struct task *task = process->task;
         app_decoder_end(&process->decoder);
         note_plaintext(t, i);
-        view->kept_response |= task->loses_response;
         view->traffic_ns = task->traffic_ns;
         view->process = task->state == TASK_NEW       ? "never started"
                         : task->state == TASK_RUNNING ? "running"

@@ -21,13 +21,14 @@ void reaches_make(struct timeline *t)
         const struct reach_spec *reach = &t->s->reaches[i];
         t->reaches[i] = is_visible(t, reach) ? REACH_MISSED : REACH_UNCHECKED;
         printed_reset(t, reach->when);
+        call_conditions_add(t, reach->when);
     }
 }
 
-/* A step that is skipped, or whose failpoint is not reached, finishes too. */
+/* A step that is skipped, or whose failpoint or call does not come, finishes too. */
 static bool has_taken_effect(const struct timeline *t, size_t step)
 {
-    return action_has_failpoint(&t->s->steps[step].action)
+    return action_is_armed_first(&t->s->steps[step].action)
                ? t->steps[step].fault_count > 0
                : t->steps[step].record->fired_ns != NEVER_NS;
 }

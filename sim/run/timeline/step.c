@@ -223,6 +223,10 @@ static void on_late(struct engine_event *event)
     if (t->journal->phase != RUN_TIMELINE) {
         return;
     }
+    if (st->record->phase == STEP_FIRED && t->s->steps[st->index].action.kind == ACTION_CALL) {
+        call_step_late(t, st->index);
+        return;
+    }
     if (st->record->phase != STEP_WATCHED && t->s->steps[st->index].action.kind == ACTION_STOP) {
         if (st->pending > 0 && t->journal->until_ns == INT64_MAX) {
             stop_is_late(t, st->index);
@@ -310,6 +314,7 @@ void step_init(struct timeline *t, size_t index)
     st->late.kind = ENGINE_STEP;
     st->undo.kind = ENGINE_STEP;
     t->steps_left++;
+    call_conditions_add(t, t->s->steps[index].trigger.when);
     printed_reset(t, t->s->steps[index].trigger.when);
 }
 
@@ -387,11 +392,12 @@ void step_fire(struct timeline *t, size_t index)
     t->changed = t->changed || t->s->steps[index].trigger.each;
     printed_reset(t, t->s->steps[index].trigger.when);
     trace_step(t, index);
-    if (!action_has_failpoint(&t->s->steps[index].action)) {
+    if (!action_is_armed_first(&t->s->steps[index].action)) {
         reaches_note_step(t, index);
     }
     steps_limit_standstill(t);
-    if (t->s->steps[index].action.restart.kind == RESTART_NONE) {
+    if (t->s->steps[index].action.restart.kind == RESTART_NONE &&
+        t->s->steps[index].action.kind != ACTION_CALL) {
         watch_next(t, index + 1);
     }
     action_do(t, index);
@@ -445,7 +451,7 @@ void step_finish(struct timeline *t, size_t index)
     st->record->finished_ns = journal_now(t->journal);
     steps_limit_standstill(t);
     trigger_dependents(t, index, POINT_STEP);
-    watch_next(t, index + 1); /* after a restart, which takes its time */
+    watch_next(t, index + 1); /* after a restart or a call, which take their time */
     if (step->trigger.kind == TRIGGER_WHEN && step->action.kind != ACTION_CTL &&
         !step->expect.present) {
         step_conclude(t, index); /* all that it expects is its condition */
@@ -488,6 +494,9 @@ void step_pass_over(struct timeline *t, size_t index)
 {
     t->steps[index].record->finished_ns = journal_now(t->journal);
     trigger_dependents(t, index, POINT_STEP);
+    if (t->s->steps[index].action.kind == ACTION_CALL) {
+        watch_next(t, index + 1);
+    }
     step_undone(t, index);
 }
 

@@ -17,6 +17,7 @@ struct timeline *timeline_new(struct journal *journal, struct platform *platform
     instances_publish(t);
     dns_apply(t, &t->s->dns);
     failpoints_make(t);
+    call_steps_make(t);
     members_make(t);
     events->members_made(listener, t);
     instances_make(t);

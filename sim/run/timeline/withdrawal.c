@@ -118,12 +118,3 @@ void steps_withdraw(struct timeline *t, size_t first)
     t->cluster.changed = true;
     t->changed = true;
 }
-
-void lost_responses_withdraw(struct timeline *t)
-{
-    for (size_t i = 0; i < t->journal->instance_count; i++) {
-        struct task *task = instance_task(t, i);
-        t->journal->instances[i].kept_response |= task->loses_response;
-        task->loses_response = false;
-    }
-}

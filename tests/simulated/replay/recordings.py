@@ -66,6 +66,10 @@ ON_ETCD = [(ONE_ETCD + "tls: members\n",
 OF_RUNBOOK = [("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db, user: root}\n",
                "{lose-response: 1}, {await-command: 2}, {fail-start: 3}, {interrupt: 3, for: 1s}, {backup: /srv/b.db}"),
               ("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db}\n", "{at: 1s, runbook: begin}, {slow-start: 3}")]
+AT_CALLS = [("members: [n1]\napps: {w: {}}\nuntil: 3s\n",
+             "{lose-request: {from: w, method: Put, key: a}}, {lose-response: {prefix: a, nth: 2, within: 1s}}, "
+             "{delay-request: {method: [Put, Txn]}, for: 100ms}, {delay-response: {}, for: 100ms}, "
+             "{when: 'served(w, Put, \"a\", 2)', within: 1s}")]
 RUNBOOK = "etcdctl put a 1; ssh n1 systemctl stop db; ssh n1 systemctl start db"
 # These keys stand for other steps, or for none. Verdicts has their tests.
 EXPANDED = {("step", "if"), ("step", "repeat"), ("step", "relay"), ("repeat", "times"), ("repeat", "steps")}
@@ -151,7 +155,8 @@ class Steps(Case):
     def test_each_key_of_a_step_has_a_case(self):
         schema = Schema(self.stdout("scenario", "schema"))
         step = {"$ref": "#/definitions/step"}
-        used = {key for _, steps in BUILT_IN + ON_ETCD + OF_RUNBOOK for one in load(f"[{steps}]") for key in schema.used_keys(step, one)}
+        used = {key for _, steps in BUILT_IN + ON_ETCD + OF_RUNBOOK + AT_CALLS for one in load(f"[{steps}]")
+                for key in schema.used_keys(step, one)}
         self.assertEqual(schema.all_keys(step, set()) - used, EXPANDED)
 
     def test_each_case_is_kept(self):
@@ -161,6 +166,7 @@ class Steps(Case):
 class Etcd(Case):
     def test_each_case_is_kept(self):
         self.check_kept(ON_ETCD, *ETCD)
+        self.check_kept(AT_CALLS, "--app", "w=while sleep 0.1; do etcdctl put a 1; done")
         self.check_kept(OF_RUNBOOK, "--on=sim:etcd", "--", "sh", "-c", RUNBOOK)
 
 

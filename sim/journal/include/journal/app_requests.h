@@ -28,6 +28,7 @@ struct app_request {
     const char
         *error; /* one printable line; NULL for a call that was not rejected and has not failed */
     const char *member;  /* the name of the server */
+    const char *keys;    /* see journal/call_keys.h; "": it has none, or they are not recorded */
     uint64_t target;     /* the ID of the member to promote or update; 0: it names none */
     uint32_t call;       /* index in journal.instance_calls; CALL_NONE: it is not recorded */
     uint8_t method;      /* enum call_method, or APP_CONNECT */
@@ -125,6 +126,10 @@ struct app_requests {
 /* Fills `requests` of one instance's view, over all of its processes. */
 struct app_decoder {
     struct observer listener; /* for its processes */
+    bool records_keys;
+    /* Gets the moments of each request, and each watch event as served. May be NULL. */
+    void (*noted)(struct app_decoder *d, enum call_moment moment, const char *method,
+                  const char *keys);
 
     /* Private fields. */
     struct journal *journal;
@@ -170,6 +175,10 @@ bool others_may_have_sent(const struct journal *journal, enum call_method method
 /* Likewise for a request that can add an entry to the log, and was open between these times. */
 bool others_may_have_written(const struct journal *journal, int64_t from_ns, int64_t to_ns);
 
+/* Returns the result of a unary call from the event with which it has ended. */
+enum app_result app_result_of(const struct client_event *event);
+/* The event must have a method. */
+enum call_method app_method_of(const struct client_event *event);
 /* Returns "Range", "LeaseKeepAlive", "connect" or the like. */
 const char *app_request_name(const struct app_request *request);
 /* True for a request about keys, watches, leases or locks, unlike Status or MemberList. */

@@ -199,6 +199,7 @@ struct fault {
     uint64_t client_links; /* the members whose links to clients it may affect */
     uint64_t link_ends[2]; /* it affects only the links between these two sets of members */
     bool once;             /* true if it happens in a moment and has no end, as a jump of a clock */
+    bool hits_one_call;    /* of an application, so it explains nothing that other clients see */
     unsigned effects;      /* a set of enum effect */
     uint64_t victims;      /* the members that it hits; 0 for a fault of links */
     int64_t lag_ns;        /* for how long after its end it can still delay a message */
@@ -311,6 +312,17 @@ enum run_phase {
     RUN_OVER
 };
 
+/* What a step has done to the call of an application that it names. */
+struct call_hit {
+    size_t count;    /* of its hits; 0: the call has not come */
+    int64_t time_ns; /* this and the next four are of the last hit */
+    size_t instance; /* index in journal.instances */
+    const char *method;
+    const char *keys; /* see journal/call_keys.h */
+    const char *member;
+    uint64_t matches; /* how many such calls came after the step had last fired */
+};
+
 /* What has become of a step. */
 struct step_record {
     enum step_phase phase;
@@ -341,6 +353,7 @@ struct step_record {
     bool met;
     const char *got;
     const char *got_log; /* the lines of a member's log that `got` quotes; NULL: none */
+    struct call_hit call;
     /* What the writer of recorded runs (export_scenario.c) needs to know of a drawn step. */
     struct cue cue;
     size_t follows; /* index of the membership change that this one waited for; SIZE_MAX: none */

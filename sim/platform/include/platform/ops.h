@@ -80,6 +80,7 @@ struct platform_ops {
     void (*stand_in_exit)(struct task *task, uint32_t process, int code);
     void (*report_dials)(struct platform *platform);
     void (*report_broken_connections)(struct task *task);
+    void (*release)(struct platform *platform, const void *holder);
     /* This is NULL in the simulator. */
     void (*real_url)(struct platform *platform, const char *url, struct buf *out);
 };

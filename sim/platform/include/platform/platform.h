@@ -91,7 +91,6 @@ struct task_report {
         REPORT_UNREACHED, /* it has waited for a connection to that member, as `dial` says */
         REPORT_BACKOFF,   /* `number` is an enum task_backoff */
         REPORT_QUESTION,
-        REPORT_RESPONSE_LOST,  /* of the member named `text`; see task.loses_response */
         REPORT_CONNECTION_END, /* to the member whose address is `text`, as `end` says */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */
@@ -125,10 +124,6 @@ struct task {
     int64_t traffic_ns; /* when they last exchanged bytes with one, in the simulator; 0: never */
     bool reached_other_host; /* they have tried to talk to a host that is no member; likewise */
     uint16_t plaintext_port; /* a member's client port that they have used without TLS; 0: none */
-    /* The run sets this to have the simulator reset a connection in place of the response to the
-     * next successful Put or Txn. It is cleared when that call is sent, and set again if it fails.
-     */
-    bool loses_response;
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*logged)(struct task *task, struct slice text, void *data);
@@ -230,7 +225,7 @@ struct tls_files {
     const char *key;
 };
 
-/* Callers only read the fields, except for `client_files` and `watch`. */
+/* Callers only read the fields, except for `client_files`, `watch` and `call_filter`. */
 struct platform {
     const struct platform_ops *driver;
     struct mem *mem;
@@ -263,7 +258,8 @@ struct platform {
     struct kernel_refusals refusals;
     /* With these, applications use TLS, and on real processes all clients; NULL: none does. */
     struct tls_files client_files;
-    struct program_watch *watch; /* NULL: none */
+    struct program_watch *watch;     /* NULL: none */
+    struct call_filter *call_filter; /* of connections that begin later; NULL: none */
     ARRAY(struct machine *) machines;
     ARRAY(struct task *) tasks;
     const struct task *aborted; /* the first task that was aborted; NULL: none */

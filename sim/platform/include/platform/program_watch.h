@@ -43,7 +43,8 @@ struct process_event {
 
 struct program_watch {
     void (*process_event)(struct program_watch *watch, const struct process_event *event);
-    /* Gets the events of calls, as task_start.listener does. */
+    /* Gets the events of calls, as task_start.listener does. After lose_response, the end of that
+     * call may also come earlier, when its response arrives. */
     void (*call)(struct program_watch *watch, struct watched_connection *connection,
                  const struct client_event *event);
     /* Such a call has succeeded after lose_response. Returns false to let the response pass. */

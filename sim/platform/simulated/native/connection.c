@@ -10,6 +10,8 @@
 /* Unsent bytes at which a write blocks; at least ENV_STREAM_QUEUE_HIGH, so that `drained` follows.
  */
 #define SEND_BUFFER_BYTES ((size_t)1 << 20)
+/* Received bytes that a fault holds back, at which the connection takes no more. */
+#define WITHHELD_BYTES_MAX ((size_t)256 << 20)
 
 static struct stub_message *post(struct connection *connection, enum stub_kind kind, size_t len)
 {
@@ -18,51 +20,32 @@ static struct stub_message *post(struct connection *connection, enum stub_kind k
     return message;
 }
 
+/* Returns how many bytes the program has received and not read. */
+static size_t unread_bytes(const struct connection *connection)
+{
+    return connection->received.len - connection->read - interception_withheld(connection);
+}
+
 /* Tells the network how the connection would end now, also by a crash. */
 static void update_closing(struct connection *connection)
 {
     if (!connection->is_local) {
         net_set_closing(node_stream_end(&connection->stream),
-                        connection->resets || connection->id == 0 ||
-                            connection->received.len > connection->read);
+                        connection->resets || connection->id == 0 || unread_bytes(connection) > 0);
     }
 }
 
 /* Receiving ------------------------------------------------------------------------------------ */
 
-/* Passes the withheld bytes to the tap. Returns true if the tap still withholds them. */
-static bool is_withheld(struct connection *connection)
-{
-    struct native_connection *tapped = &connection->tapped;
-    size_t from = connection->read + connection->previewed;
-    if (tapped->is_withheld && from < connection->received.len) {
-        connection->previewed = connection->received.len - connection->read;
-        contents_show(connection, false, slice_from(buf_slice(&connection->received), from));
-    }
-    tapped->is_lost |= tapped->is_lost_at_end && connection->has_eof;
-    if (tapped->is_lost) {
-        const size_t passed = connection->read + connection->passed;
-        const bool keeps_rest = tapped->loses_only_end && connection->received.len > passed;
-        connection->received.len = keeps_rest ? connection->received.len - 1 : passed;
-        connection->error = -ECONNRESET;
-        connection->resets = true;
-        connection->has_eof = false;
-    }
-    return tapped->is_withheld && !tapped->loses_only_end && connection->error == 0 &&
-           !connection->has_eof;
-}
-
 void connection_pass_on(struct connection *connection)
 {
-    if (is_withheld(connection)) {
-        return;
-    }
-    size_t unread = connection->received.len - connection->read;
+    size_t unread = unread_bytes(connection);
     bool is_full = unread >= STUB_SOCKET_BYTES;
+    bool pauses = is_full || interception_withheld(connection) >= WITHHELD_BYTES_MAX;
     update_closing(connection);
-    if (is_full != connection->is_paused && connection->error == 0 && !connection->is_local) {
-        connection->is_paused = is_full;
-        env_stream_read(connection->native->env, &connection->stream, !is_full);
+    if (pauses != connection->is_paused && connection->error == 0 && !connection->is_local) {
+        connection->is_paused = pauses;
+        env_stream_read(connection->native->env, &connection->stream, !pauses);
     }
     if (connection->id == 0) {
         return;
@@ -73,7 +56,7 @@ void connection_pass_on(struct connection *connection)
                connection->received.ptr + connection->read + connection->passed, len);
         connection->passed += len;
     }
-    if (connection->has_eof && connection->passed == unread) {
+    if (connection->has_eof && connection->passed == unread && !interception_holds(connection)) {
         connection->has_eof = false;
         post(connection, STUB_EOF, 0);
     }
@@ -88,12 +71,7 @@ void connection_read(struct connection *connection, size_t len)
     if (len == 0 || len > connection->passed) {
         return;
     }
-    size_t seen = MIN(len, connection->previewed);
-    connection->previewed -= seen;
-    if (seen < len) {
-        contents_show(connection, false,
-                      slice_of(connection->received.ptr + connection->read + seen, len - seen));
-    }
+    contents_show(connection, false, slice_of(connection->received.ptr + connection->read, len));
     connection->read += len;
     connection->passed -= len;
     if (connection->read >= connection->received.len / 2) {
@@ -117,6 +95,7 @@ static void on_release(struct env_timer *timer)
 static void on_data(struct env_stream *stream, struct slice bytes)
 {
     contents_receive(stream->data, bytes);
+    interception_receive(stream->data, bytes);
     connection_pass_on(stream->data);
 }
 
@@ -125,6 +104,7 @@ static void on_eof(struct env_stream *stream)
     struct connection *connection = stream->data;
     contents_release(connection, INT64_MAX);
     connection->has_eof = true;
+    interception_note_end(connection);
     connection_pass_on(connection);
 }
 
@@ -138,6 +118,7 @@ static void on_failed(struct env_stream *stream, int err)
     case ERR_UNREACHABLE: connection->error = -EHOSTUNREACH; break;
     default: connection->error = -ECONNRESET; break;
     }
+    interception_note_end(connection);
     connection_pass_on(connection);
 }
 
@@ -238,6 +219,7 @@ void connection_write(struct connection *connection, struct slice bytes)
         return;
     }
     contents_show(connection, true, bytes);
+    interception_write(connection, bytes);
     if (connection->error == 0) {
         env_stream_write(env, &connection->stream, bytes);
         connection->uncredited += bytes.len;
@@ -281,7 +263,7 @@ int64_t native_connection_broken_ns(struct native_connection *tapped)
 bool native_connection_is_impaired(struct native_connection *tapped)
 {
     const struct connection *connection = container_of(tapped, struct connection, tapped);
-    return net_is_impaired(node_stream_end(&connection->stream));
+    return interception_holds(connection) || net_is_impaired(node_stream_end(&connection->stream));
 }
 
 /* Opening and closing -------------------------------------------------------------------------- */
@@ -313,6 +295,7 @@ static void on_closed(struct env_stream *stream)
     buf_fini(&connection->queries);
     control_free(connection);
     contents_free(connection);
+    interception_free(connection);
     mem_free(connection->native->env->mem, connection);
 }
 
@@ -403,6 +386,7 @@ void connection_close(struct connection *connection)
         on_closed(&connection->stream);
     } else {
         stop_timer(connection);
+        interception_stop(connection);
         if (env_timer_is_set(&connection->release)) {
             env_timer_stop(connection->native->env, &connection->release);
         }

@@ -1,6 +1,6 @@
 /* The contents of a connection: what the tap sees, and which Raft messages a fault drops or delays.
  *
- * This is the only place that knows whether a connection has TLS. The tap and the filter of
+ * This is the place that decides whether a connection has TLS. The tap and the filter of
  * messages get plaintext, and what the filter lets pass is encrypted again. */
 #include <errno.h>
 
@@ -27,6 +27,9 @@ static void detect_tls(struct connection *connection, bool are_of_client, struct
         tap->decrypts(tap, &connection->tapped)) {
         connection->tls = tls_connection_new(connection->native->env->mem, tap->keyring,
                                              connection->tapped.accepted);
+    }
+    if (tap != NULL && tap->intercepts != NULL && tap->intercepts(tap, &connection->tapped)) {
+        interception_begin(connection, tap);
     }
 }
 

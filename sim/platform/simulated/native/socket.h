@@ -13,21 +13,21 @@ struct connection {
     bool resets;      /* at its close, by SO_LINGER */
     struct env_stream stream;
     struct native_connection tapped;
-    bool has_begun;                 /* it has carried bytes */
-    struct tls_connection *tls;     /* NULL: it has no TLS, or the tap does not read it */
-    struct buf plaintext;           /* scratch space for that */
-    struct rafthttp_filter *filter; /* of the received bytes; NULL until it is needed */
-    struct env_timer release;       /* for the next message that it has delayed */
-    bool is_local;                  /* it leads to the name server, or to `control` */
-    bool is_channel;                /* it is local, and that of an agent */
-    struct control *control;        /* NULL: none */
-    struct buf queries;             /* that the name server has not answered */
-    struct env_timer timer;         /* for its next answer, or for a connect or close that waits */
+    bool has_begun;                    /* it has carried bytes */
+    struct tls_connection *tls;        /* NULL: it has no TLS, or the tap does not read it */
+    struct buf plaintext;              /* scratch space for that */
+    struct rafthttp_filter *filter;    /* of the received bytes; NULL until it is needed */
+    struct env_timer release;          /* for the next message that it has delayed */
+    struct interception *interception; /* NULL: the tap does not intercept its bytes */
+    bool is_local;                     /* it leads to the name server, or to `control` */
+    bool is_channel;                   /* it is local, and that of an agent */
+    struct control *control;           /* NULL: none */
+    struct buf queries;                /* that the name server has not answered */
+    struct env_timer timer; /* for its next answer, or for a connect or close that waits */
     /* Received bytes: the program has read the first `read`, the stub has the next `passed`. */
     struct buf received;
     size_t read;
     size_t passed;
-    size_t previewed;  /* of the unread ones, those that the tap has seen already */
     bool is_paused;    /* the stream is not read, because `received` is full */
     bool has_eof;      /* which the stub has yet to learn */
     int error;         /* a negative errno with which the stream has failed; 0: none */
@@ -67,6 +67,21 @@ void contents_end(struct connection *connection);
 void contents_free(struct connection *connection);
 /* Receives STUB_SECRET. */
 void contents_take_secret(struct native *native, const struct stub_message *message);
+
+/* interception.c. The other functions do nothing unless the first has begun an interception. */
+void interception_begin(struct connection *connection, struct native_tap *tap);
+/* To be called before the bytes are given to the network. It may set `error`. */
+void interception_write(struct connection *connection, struct slice bytes);
+/* To be called after the bytes were appended to `received`. It may take them back, and set `error`.
+ */
+void interception_receive(struct connection *connection, struct slice bytes);
+/* To be called when `has_eof` or `error` has been set. */
+void interception_note_end(struct connection *connection);
+/* Returns how many bytes at the end of `received` the program must not get yet. */
+size_t interception_withheld(const struct connection *connection);
+bool interception_holds(const struct connection *connection);
+void interception_stop(struct connection *connection);
+void interception_free(struct connection *connection);
 
 /* channel.c */
 void channel_open(struct connection *connection);

@@ -96,7 +96,8 @@ bool net_is_impaired(const struct net_end *end)
     const struct net_end *ends = conn->end;
     return !net_is_plain(conn->net, ends[0].machine, ends[1].machine) ||
            !net_is_plain(conn->net, ends[1].machine, ends[0].machine) ||
-           ends[0].out.retransmit.pending || ends[1].out.retransmit.pending;
+           ends[0].out.retransmit.pending || ends[1].out.retransmit.pending ||
+           pipe_is_held(&ends[0].out) || pipe_is_held(&ends[1].out);
 }
 
 static void fail_event(struct engine_event *event)
@@ -176,6 +177,14 @@ void conn_reset(struct conn *conn)
         pipe_clear(&conn->end[i].out, true);
         fail_at(&conn->end[i], ERR_CONN_RESET, conn->net->engine->now_ns);
     }
+}
+
+void net_reset_connection(struct net_end *end)
+{
+    if (end->conn->broken_ns == 0) {
+        end->conn->broken_ns = end->conn->net->engine->now_ns;
+    }
+    conn_reset(end->conn);
 }
 
 void net_reset(struct net *net, uint32_t a, uint32_t b)

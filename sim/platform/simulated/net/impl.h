@@ -104,6 +104,7 @@ struct segment {
     struct list link;
     int64_t arrive_ns;
     struct passage passage;
+    const void *held_by; /* see net_hold; NULL: it is not held */
     uint32_t len;
     uint32_t cap;
     uint32_t at;      /* number of bytes of the segment that were delivered */
@@ -446,6 +447,7 @@ void pipe_finish(struct pipe *pipe, bool cut);
 void pipe_resume_reading(struct pipe *pipe);
 void pipe_send(struct pipe *pipe);
 /* Sets the event for the first segment, if it can arrive. */
+bool pipe_is_held(const struct pipe *pipe);
 void pipe_schedule(struct pipe *pipe);
 /* Sends the bytes that were written to this pipe in the running turn. */
 void pipe_flush(struct pipe *pipe);

@@ -99,7 +99,7 @@ void pipe_schedule(struct pipe *pipe)
 {
     struct segment *first = first_of(pipe);
     if (first == NULL || !first->sent || first->missing > 0 || pipe->stalled || pipe->unread ||
-        engine_is_set(&pipe->arrival)) {
+        first->held_by != NULL || engine_is_set(&pipe->arrival)) {
         return;
     }
     pipe->arrival.kind = first->fin ? ENGINE_EOF : ENGINE_DATA;
@@ -344,6 +344,46 @@ void net_flush(struct net *net)
         struct pipe *pipe = container_of(net->dirty.next, struct pipe, dirty);
         list_remove(&pipe->dirty);
         pipe_send(pipe);
+    }
+}
+
+/* An empty segment stands in the way of the later ones. */
+void net_hold(struct net_end *end, const void *holder)
+{
+    if (end->open && !end->out.fin) {
+        segment_new(&end->out, 0)->held_by = holder;
+    }
+}
+
+bool pipe_is_held(const struct pipe *pipe)
+{
+    list_each (it, &pipe->segments) {
+        if (container_of(it, struct segment, link)->held_by != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void release_pipe(struct pipe *pipe, const void *holder)
+{
+    list_each (it, &pipe->segments) {
+        struct segment *segment = container_of(it, struct segment, link);
+        if (segment->held_by == holder) {
+            segment->held_by = NULL;
+            segment->arrive_ns = MAX(segment->arrive_ns, net_of(pipe)->engine->now_ns);
+            pipe_schedule(pipe);
+        }
+    }
+}
+
+void net_release(struct net *net, const void *holder)
+{
+    list_each (it, &net->conns) {
+        struct conn *conn = container_of(it, struct conn, link);
+        for (int i = 0; i < 2 && conn->answered; i++) {
+            release_pipe(&conn->end[i].out, holder);
+        }
     }
 }
 

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "fault/failpoint.h"
 #include "fault/fault.h"
+#include "scenario/app_call.h"
 #include "scenario/calls.h"
 #include "scenario/effect.h"
 #include "scenario/runbook.h"
@@ -63,9 +64,10 @@ enum action_kind {
     ACTION_CRASH_AT,
     ACTION_POWER_OFF_AT,
     ACTION_BACKUP,
-    ACTION_RUNBOOK /* waits for a command of the runbook, and may hit it */
+    ACTION_RUNBOOK, /* waits for a command of the runbook, and may hit it */
+    ACTION_CALL     /* waits for a call of an application, and hits it */
 };
-#define ACTION_KINDS (ACTION_RUNBOOK + 1)
+#define ACTION_KINDS (ACTION_CALL + 1)
 
 enum partition_kind {
     PARTITION_GROUPS,
@@ -243,6 +245,7 @@ struct action {
     struct failpoint failpoint;
     const char *backup_path;
     struct runbook_action runbook;
+    struct call_action call;
     /* trap: the member crashes at its n-th call into the environment; 0: when it passes the probe
      */
     uint64_t crash_call;
@@ -263,6 +266,12 @@ struct action {
 static inline bool action_has_failpoint(const struct action *a)
 {
     return a->kind == ACTION_HOLD || a->kind == ACTION_CRASH_AT || a->kind == ACTION_POWER_OFF_AT;
+}
+
+/* True if the action takes effect only when its failpoint or call comes. */
+static inline bool action_is_armed_first(const struct action *a)
+{
+    return action_has_failpoint(a) || a->kind == ACTION_CALL;
 }
 
 enum action_end {

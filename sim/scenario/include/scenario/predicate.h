@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "scenario/app_call.h"
 #include "scenario/value.h"
 
 /* The operators of conditions such as `leader != none and voters >= 3`. A condition is a tree of
@@ -26,6 +27,7 @@ enum predicate_op {
     /* true if the event `value` (enum nemesis_aim) of the member `who` has happened since the step
      * began to wait */
     PRED_EVENT,
+    PRED_CALL, /* likewise, if `call` has reached the moment `value` (enum call_moment) */
     /* Operators whose result is a member. */
     PRED_MEMBER, /* the member that `who` names; its kind is WHO_MEMBER or WHO_LEADER */
     PRED_NOBODY,
@@ -62,6 +64,7 @@ struct predicate {
     struct who who;
     int64_t value;
     const char *pattern;
+    const struct call_selector *call;
     struct position at;
 };
 

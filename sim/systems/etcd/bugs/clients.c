@@ -39,7 +39,8 @@ static bool may_have_resumed(const struct journal *journal, const struct call_lo
             continue;
         }
         ARRAY_EACH (fault, journal->faults) {
-            if (fault->from_ns <= call->end_ns && fault->to_ns >= call->sent_ns &&
+            if (!fault->hits_one_call && fault->from_ns <= call->end_ns &&
+                fault->to_ns >= call->sent_ns &&
                 incident_during(journal->incidents, INCIDENT_REJECTS_TOKEN, SIZE_MAX,
                                 MAX(fault->from_ns, call->sent_ns), call->end_ns) != NULL) {
                 return true;

@@ -28,24 +28,13 @@ void traffic_observe(struct traffic *traffic, struct observer *observer, const c
  * that of LeaseGrant. */
 void traffic_listen(struct traffic *traffic, struct observer *observer, const char *endpoint);
 
-enum traffic_loss {
-    TRAFFIC_PASSES,
-    TRAFFIC_WITHHOLDS, /* the application must not get any bytes now */
-    TRAFFIC_LOST       /* the withheld bytes have the response, and are to be dropped */
-};
+/* For a second reader, which gets the bytes on their way. It writes no lines into the trace. It
+ * reports a JSON request with its closing brace, because the server need not wait for more. */
+void traffic_read_ahead(struct traffic *traffic);
+/* Returns the place of an event's `call` among the calls of its connection, from 1. All readers of
+ * a connection agree on it. */
+uint64_t traffic_call_number(const void *call);
 
-/* True if the response is a snapshot, of which only the last byte is to be lost. Flow control would
- * stop one that is withheld, and etcd's client asks again if it has received nothing. */
-bool traffic_loses_only_end(const struct traffic *traffic);
-
-/* While *is_wanted is true, the next Put or Txn is chosen to lose its response, which clears it. If
- * that call fails by itself, it is set again. Needs a listener. */
-void traffic_allow_loss(struct traffic *traffic, bool *is_wanted);
-/* Chooses any call for that loss. The listener calls this while it gets the call's CLIENT_QUEUED.
- */
-void traffic_lose_response(struct traffic *traffic, const void *call);
-/* The response to such a call is lost only if `confirms` returns true when it has arrived. */
-void traffic_confirm_losses(struct traffic *traffic, bool (*confirms)(void *data), void *data);
 /* The present request on a connection with HTTP/1.1. Its parts are empty on other connections. */
 struct traffic_request {
     struct slice verb;
@@ -54,7 +43,6 @@ struct traffic_request {
     struct slice status; /* only while it gets CLIENT_FINISHED */
 };
 struct traffic_request traffic_request(const struct traffic *traffic);
-enum traffic_loss traffic_loss(const struct traffic *traffic);
 /* The calls that are still open are reported as abandoned. */
 void traffic_free(struct traffic *traffic);
 /* Reads the next plaintext that the application has sent, or with `answer` received. Returns false

@@ -9,6 +9,8 @@
 
 struct app_checks;
 struct app_process;
+struct awaited_call;
+struct call_traps;
 struct client_fault;
 struct instance;
 struct link_surprise;
@@ -96,6 +98,7 @@ struct step_state {
     size_t fault_count;
     uint64_t in_force[HOST_KINDS]; /* the hosts that have its fault now; see overlaps.c */
     const char *refusal;           /* why a literal step was not carried out; NULL: it was */
+    bool holds_call;               /* its fault holds the bytes of a connection now */
     bool is_repair;                /* `undo-all` has added it */
     bool is_withdrawn;             /* by `undo-all`, before it had finished */
 };
@@ -216,7 +219,9 @@ struct timeline {
     struct runbook *runbook;                 /* NULL: that command is none */
     const struct pod_delegate *pod_delegate; /* set together with `pods` */
     const struct runbook_delegate *runbook_delegate;
-    struct hosts *hosts; /* the machines of a runbook; NULL: there is none */
+    struct hosts *hosts;           /* the machines of a runbook; NULL: there is none */
+    struct call_traps *call_traps; /* NULL: no step can hit a call */
+    ARRAY(struct awaited_call) awaited_calls;
     bool awaits_application;
     bool failpoints_ended;
     enum reach *reaches; /* for each item of `reaches` */
@@ -292,6 +297,13 @@ uint64_t members_kept_away(const struct timeline *t);
 /* Cancels the steps from this index on that applications have asked for, and ends their faults.
  * Members that are down stay so. */
 void steps_withdraw(struct timeline *t, size_t first);
+
+/* call_steps.c */
+/* Ends the faults at calls, and lists those whose call has not come. To be called at the end of the
+ * timeline. */
+void call_steps_end(struct timeline *t);
+/* Loses the response to the next successful Put or Txn of this entry of journal.instances. */
+void lost_response_arm(struct timeline *t, size_t instance);
 /* Cancels each `lose-response` that still waits for its write. */
 void lost_responses_withdraw(struct timeline *t);
 

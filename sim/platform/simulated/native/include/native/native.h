@@ -42,13 +42,28 @@ struct native_connection {
      * the encrypted bytes. */
     const char *tls_problem;
     void *data; /* for the tap; NULL at first */
-    /* While the tap keeps this true, it sees bytes when they arrive, and the program does not get
-     * them. If it then sets `is_lost`, the connection is reset without them. */
-    bool is_withheld;
-    bool is_lost;
-    bool loses_only_end; /* the program gets those bytes all the same, except for the last */
-    bool is_lost_at_end; /* `is_lost` is set when the other side has sent its last byte */
+    /* While the tap keeps this true, the bytes that it intercepts wait for its decision. */
+    bool is_undecided;
 };
+
+/* Where bytes that the tap intercepts are. */
+enum native_passage {
+    NATIVE_LEAVES,   /* the program has written them, and the network does not have them yet */
+    NATIVE_HAS_LEFT, /* it has written them before they could be decrypted */
+    NATIVE_ARRIVES,  /* the program does not have them yet */
+    NATIVE_ENDS      /* without bytes: the other side has sent its last one */
+};
+
+/* These two are called from `intercept`. They act on the bytes that the program has written in the
+ * last write, or on those that have just arrived and all undecided ones. */
+/* Keeps the bytes and all later ones of that direction back, until native_release. */
+void native_connection_hold(struct native_connection *connection, const void *holder);
+/* Drops the bytes and resets the connection. With `keeps_rest`, only the last byte that has arrived
+ * is dropped. */
+void native_connection_reset(struct native_connection *connection, bool keeps_rest);
+/* Ends a hold of bytes that have arrived at the node; net_release ends one of written bytes. Call
+ * it outside of turns. */
+void native_release(struct node *node, const void *holder);
 
 /* net_broken_ns and net_is_impaired for a connection to another machine that has carried bytes. */
 int64_t native_connection_broken_ns(struct native_connection *connection);
@@ -63,6 +78,11 @@ struct native_tap {
     bool (*decrypts)(struct native_tap *tap, const struct native_connection *connection);
     void (*wrote)(struct native_tap *tap, struct native_connection *connection, struct slice bytes);
     void (*read)(struct native_tap *tap, struct native_connection *connection, struct slice bytes);
+    /* If `intercepts` returns true at the first bytes of a connection, `intercept` gets them and
+     * all later ones on their way: after `wrote`, and before `read`. It may hold or drop them. */
+    bool (*intercepts)(struct native_tap *tap, const struct native_connection *connection);
+    void (*intercept)(struct native_tap *tap, struct native_connection *connection,
+                      enum native_passage passage, struct slice bytes);
     /* The handshake of a connection that it decrypts has just succeeded. */
     void (*established)(struct native_tap *tap, struct native_connection *connection);
     /* The last call for a connection: the program has closed it, or its process has ended. */

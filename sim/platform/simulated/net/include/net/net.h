@@ -162,7 +162,7 @@ uint64_t net_connection_number(const struct net_end *end);
 /* For an open connection: returns when it failed, or its peer closed or lost it, whether or not
  * this end has learned of that; 0: it has not. */
 int64_t net_broken_ns(const struct net_end *end);
-/* True if a fault affects the links of an open connection, or it waits for a retransmission. */
+/* True if a fault affects an open connection or its links, or it waits for a retransmission. */
 bool net_is_impaired(const struct net_end *end);
 
 /* The network does not know the messages in a stream. So the receiver asks whether the link to its
@@ -175,6 +175,12 @@ struct message_fate net_message_fate(struct net_end *end, enum message_kind kind
 void net_write(struct net_end *end, struct slice bytes);
 /* Sends what was written to all streams. The host calls it at the end of each turn. */
 void net_flush(struct net *net);
+/* Keeps what is written to the stream from now on, and its end, from arriving until net_release.
+ * That also holds after net_close. `holder` is any address but NULL. */
+void net_hold(struct net_end *end, const void *holder);
+void net_release(struct net *net, const void *holder);
+/* Drops what is on its way in both directions. Both ends get ERR_CONN_RESET. */
+void net_reset_connection(struct net_end *end);
 size_t net_queued(const struct net_end *end);
 /* Returns the written bytes of a stream that its peer is not known to have. */
 size_t net_unacknowledged(const struct net_end *end);

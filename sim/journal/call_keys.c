@@ -1,0 +1,56 @@
+#include "journal/call_keys.h"
+
+#include "journal/call_parts.h"
+#include "journal/journal.h"
+
+struct key_search {
+    struct part_visitor visitor;
+    struct buf keys;
+    struct buf key;
+};
+
+bool method_has_keys(enum call_method method)
+{
+    return method <= METHOD_TXN || (method >= METHOD_WATCH && method <= METHOD_RESIGN);
+}
+
+static void add_key(struct key_search *search, struct slice key)
+{
+    size_t count = 0;
+    buf_clear(&search->key);
+    call_key_write(&search->key, key);
+    for (struct slice rest = buf_slice(&search->keys); rest.len > 0; count++) {
+        if (slice_eq(slice_cut(&rest, '\n'), buf_slice(&search->key))) {
+            return;
+        }
+    }
+    if (key.len > 0 && count < CALL_KEYS_MAX) {
+        buf_add_str(&search->keys, count > 0 ? "\n" : "");
+        buf_add_slice(&search->keys, buf_slice(&search->key));
+    }
+}
+
+static void find_keys(struct part_visitor *visitor, const ProtobufCMessage *part)
+{
+    for (unsigned i = 0; i < part->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &part->descriptor->fields[i];
+        if (field->type == PROTOBUF_C_TYPE_BYTES &&
+            (strcmp(field->name, "key") == 0 || strcmp(field->name, "name") == 0)) {
+            ProtobufCBinaryData key;
+            memcpy(&key, (const char *)part + field->offset, sizeof(key));
+            add_key(container_of(visitor, struct key_search, visitor), pb_slice(key));
+        }
+    }
+}
+
+const char *call_keys_of(struct journal *journal, const char *first,
+                         const ProtobufCMessage *message)
+{
+    struct key_search search = {{find_keys}, {.mem = journal->mem}, {.mem = journal->mem}};
+    buf_add_str(&search.keys, first);
+    message_visit(message, &search.visitor);
+    const char *keys = search.keys.len > 0 ? journal_shared(journal, buf_slice(&search.keys)) : "";
+    buf_fini(&search.keys);
+    buf_fini(&search.key);
+    return keys;
+}

@@ -164,7 +164,11 @@ const char *systemd_resolve(struct reading *r, const char *text, const char *at)
     struct buf out = {.mem = mem};
     char unresolved = '\0';
     for (; *text != '\0'; text++) {
-        if (*text != '%' || !isalnum((unsigned char)text[1])) {
+        const size_t placeholder = r->file->is_template ? placeholder_length(text) : 0;
+        if (placeholder > 0) {
+            buf_add(&out, text, placeholder); /* such as $(date +%F), which systemd never sees */
+            text += placeholder - 1;
+        } else if (*text != '%' || !isalnum((unsigned char)text[1])) {
             buf_add(&out, text, 1);
             text += text[0] == '%' && text[1] == '%' ? 1 : 0;
         } else if (strchr(SPECIFIERS, *++text) == NULL) {

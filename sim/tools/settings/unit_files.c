@@ -101,8 +101,9 @@ static bool add_listed(struct settings *s, struct slice text)
     return true;
 }
 
-/* Empties the lines that begin with a prompt such as `[root@n1 ~]#`, which is no section header. */
-static struct slice without_prompts(struct mem *mem, struct slice text)
+/* Empties the lines that only look like section headers: a prompt such as `[root@n1 ~]#`, and
+ * `[...]` for omitted lines. */
+static struct slice without_false_headers(struct mem *mem, struct slice text)
 {
     struct buf out = {.mem = mem};
     while (text.len > 0) {
@@ -111,7 +112,8 @@ static struct slice without_prompts(struct mem *mem, struct slice text)
         const struct slice inside = slice_cut(&after, ']');
         const bool is_prompt = slice_starts_with(inside, "[") && slice_find(inside, '@') >= 0 &&
                                (slice_starts_with(after, "#") || slice_starts_with(after, "$"));
-        buf_add(&out, line.ptr, is_prompt ? 0 : line.len);
+        const bool is_omission = slice_eq_str(inside, "[...") || slice_eq_str(inside, "[…");
+        buf_add(&out, line.ptr, is_prompt || is_omission ? 0 : line.len);
         buf_add_u8(&out, '\n');
     }
     return buf_slice(&out);
@@ -135,6 +137,26 @@ static struct slice before_mark(struct slice text, const char *mark)
     return at >= 0 && (size_t)at < text.len ? slice_of(text.ptr, (size_t)at) : text;
 }
 
+/* The arguments are shown without quotes, so all that follows `sh -c` is taken for its script. */
+static void add_shown_arguments(struct buf *out, struct slice args)
+{
+    static const char special[] = "%\\\"'";
+    struct slice script = before_mark(args, " ; ignore_errors=");
+    for (struct slice last = {0}; script.len > 0;) {
+        const struct slice word = text_word(&script);
+        if (slice_ends_with(last, "sh") && slice_starts_with(word, "-") &&
+            !slice_starts_with(word, "--") && slice_ends_with(word, "c")) {
+            add_escaped(out, slice_of(args.ptr, (size_t)(word.ptr - args.ptr) + word.len), special);
+            buf_add_str(out, " \"");
+            add_escaped(out, text_trim(script), special);
+            buf_add_str(out, "\"");
+            return;
+        }
+        last = word;
+    }
+    add_escaped(out, before_mark(args, " ; "), special);
+}
+
 /* Rewrites the properties that decide etcd's settings as keys, and leaves out all others. */
 static void add_shown(struct settings *s, struct slice text)
 {
@@ -145,7 +167,7 @@ static void add_shown(struct settings *s, struct slice text)
             const struct slice args =
                 slice_from(line, before_mark(line, "argv[]=").len + strlen("argv[]="));
             buf_add_str(&unit, "ExecStart=");
-            add_escaped(&unit, before_mark(args, " ; "), "%\\\"'");
+            add_shown_arguments(&unit, args);
         } else if (slice_starts_with(line, "EnvironmentFiles=")) {
             const struct slice file = slice_from(line, strlen("EnvironmentFiles="));
             buf_printf(&unit, "EnvironmentFile=%s", text_find(file, "=yes)") >= 0 ? "-" : "");
@@ -170,7 +192,9 @@ static struct here_document here_document_in(struct settings *s, struct slice li
 {
     struct here_document here = {.name = s->path};
     const ptrdiff_t at = text_find(line, "<<");
-    if (at < 0 || is_comment(line) || slice_starts_with(line, "Exec")) {
+    const ptrdiff_t sum = text_find(line, "((");
+    const bool is_shift = sum >= 0 && sum < at && text_find(line, "))") > at;
+    if (at < 0 || is_shift || is_comment(line) || slice_starts_with(line, "Exec")) {
         return here;
     }
     const char *mark = text_copy_slice(s->mem, slice_from(line, (size_t)at + 2));
@@ -199,12 +223,22 @@ static void add_line_of_script(struct buf *out, struct slice line, bool is_quote
     buf_add_u8(out, '\n');
 }
 
+static bool begins_unit(struct slice line)
+{
+    return slice_eq_str(line, "[Unit]") || slice_eq_str(line, "[Service]") ||
+           slice_starts_with(line, "ExecStart=");
+}
+
 /* Returns false if no here-document has a unit. */
 static bool add_written(struct settings *s, struct slice text)
 {
     const size_t before = s->unit_files.count;
     for (size_t number = 1; text.len > 0; number++) {
-        const struct here_document here = here_document_in(s, text_trim(text_line(&text)));
+        const struct slice command = text_trim(text_line(&text));
+        if (s->unit_files.count == before && begins_unit(command)) {
+            return false; /* the text is no script, so a later `<<` is a part of a value */
+        }
+        const struct here_document here = here_document_in(s, command);
         const size_t first = number + 1;
         struct buf body = {.mem = s->mem};
         while (here.end.len > 0 && text.len > 0) {
@@ -227,7 +261,7 @@ static bool add_written(struct settings *s, struct slice text)
 
 void unit_files_add(struct settings *s, struct slice text)
 {
-    const struct slice plain = without_prompts(s->mem, text);
+    const struct slice plain = without_false_headers(s->mem, text);
     if (text_find(text, SHOWN_COMMAND) >= 0) {
         add_shown(s, text);
     } else if (!add_written(s, text) && !add_listed(s, plain)) {

@@ -3,6 +3,7 @@
 
 #include "base/each.h"
 #include "impl.h"
+#include "server/flags.h"
 
 #define UNIT_FILES_MAX 256
 
@@ -50,11 +51,23 @@ static const char *value_of(const void *data, struct slice name)
     return value == NULL && systemd_unit_unsets(t->unit, name, "") ? "" : value;
 }
 
-/* Returns true if the word ends what its author meant as the command. */
-static bool is_stray(struct taking *t, const struct systemd_word *word, bool is_of_etcd)
+/* True for a word between a flag that needs a value and the next flag, or the end. */
+static bool is_value_of_flag(const struct systemd_words *args, size_t i)
 {
+    const char *before = args->items[i - 1].text;
+    char digits[SERVER_FLAG_DIGITS];
+    const bool is_boolean =
+        strcmp(server_flag_canonical(before + strspn(before, "-"), "1", digits), "true") == 0;
+    return *before == '-' && strchr(before, '=') == NULL && !is_boolean &&
+           (i + 1 == args->count || *args->items[i + 1].text == '-');
+}
+
+/* Returns true if the word at index i ends what its author meant as the command. */
+static bool is_stray(struct taking *t, const struct systemd_words *args, size_t i, bool is_of_etcd)
+{
+    const struct systemd_word *word = &args->items[i];
     const char *reason = NULL;
-    if (*word->text == '#') {
+    if (*word->text == '#' && (word->text[1] == '\0' || !is_value_of_flag(args, i))) {
         reason = "systemd passes this comment as arguments; put it on a line of its own";
     } else if (strcmp(word->text, "\\") == 0) {
         reason = "systemd passes \\ as an argument; only a single one at the very end continues "
@@ -82,7 +95,7 @@ static void take_command(struct taking *t, const struct systemd_command *command
     s->path = command->program.place.path;
     *ARRAY_PUSH(s->mem, words) =
         (struct setting){.value = command->program.text, .line = command->program.place.line};
-    for (size_t i = 1; i < args.count && !is_stray(t, &args.items[i], is_of_etcd); i++) {
+    for (size_t i = 1; i < args.count && !is_stray(t, &args, i, is_of_etcd); i++) {
         const struct systemd_word *arg = &args.items[i];
         const char *dollar = strchr(arg->text, '$');
         if (is_of_etcd && dollar != NULL && dollar > arg->text &&

@@ -59,6 +59,7 @@ class Verdicts(Case):
         for lines, cause in (("ExecStart=/usr/bin/etcd", ":5: systemd rejects this file: this is a second ExecStart"),
                              ('ExecStart=\nExecStart=/usr/bin/etcd "a', ":6: systemd rejects this file: a quote"),
                              ("ExecStart=\nExecStart=etcd # --max-txn-ops=9", ":6: etcd does not start"),
+                             ("ExecStart=\nExecStart=etcd --client-cert-auth #new", ":6: etcd does not start"),
                              ("ExecStart=\nExecStart=etcd \\ \n --max-txn-ops=9", ":6: etcd does not start"),
                              ("Environment=N=9 ETCD_MAX_TXN_OPS=${N}", ":5: max-txn-ops: its value has an unresolved"),
                              ("Environment=N=9 MORE=--max-txn-ops=${N}", ":2: max-txn-ops: its value has an unresolved"),
@@ -90,6 +91,18 @@ class Forms(Case):
             self.expect(2, {"pasted": text})
         self.expect(None, FIX + "Environment=\n")
         self.expect(None, FIX + "[Service]\nExecStart=etcd", ":1: this is ignored")
+
+    def test_a_shown_command_with_a_shell(self):
+        for script in 'A=$(nproc) etcd --snapshot-count="${N}"', "mkdir a ; exec etcd --snapshot-count '2'":
+            self.expect(2, SHOWN.replace("/usr/bin/etcd --snapshot-count ${N}", "/bin/bash -c " + script))
+
+    def test_signs_that_have_another_meaning_elsewhere(self):
+        start = "[Service]\nExecStart=etcd \\\n --name {} \\\n --snapshot-count 2\n[Install]\n"
+        self.expect(2, start.format("'#a'"))
+        self.expect(2, start.format("<<NAME>>"))
+        self.expect(2, "[Unit]\n[...]\n[Service]\n[...]\n" + FIX)
+        self.expect(2, {"pasted": "quota=$((8<<30))\n" + HERE_DOCUMENT + "[ -d a ] || mkdir a\n"})
+        self.expect(2, {"pasted": HERE_DOCUMENT.replace("hostname -s", "date +%F")})
 
     def test_the_output_of_systemctl_cat(self):
         listing = f"# /lib/systemd/system/etcd.service\n{UNIT}[Install]\n\n# /etc/systemd/system/etcd.service.d/a.conf\n"

@@ -5,7 +5,8 @@
 #include "settings/settings.h"
 #include "systemd/unit.h"
 
-#define SETTINGS_MAX 4096 /* of the items in each list */
+#define SETTINGS_MAX   4096 /* of the items in each list */
+#define UNIT_FILES_MAX 256
 
 /* For files from which another tool makes the settings. */
 #define GENERATORS                                                                                 \
@@ -16,6 +17,8 @@
 struct unit_source {
     const char *name; /* its path on its machine, or else the given path */
     struct systemd_file content;
+    struct buf written; /* the text, if a script writes it */
+    size_t next_line;   /* the line of that script after the text */
     /* units_load sets the following fields. */
     const char *unit;                /* NULL: unknown */
     const struct unit_source *owner; /* the same for all files of one unit */

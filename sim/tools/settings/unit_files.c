@@ -186,6 +186,7 @@ struct here_document {
     struct slice end; /* the line that ends it; empty: none has begun */
     const char *name;
     bool is_quoted;
+    bool appends;
 };
 
 static struct here_document here_document_in(struct settings *s, struct slice line)
@@ -204,6 +205,8 @@ static struct here_document here_document_in(struct settings *s, struct slice li
     here.end = slice_of(mark, strcspn(mark, "\"' \t|><;&)"));
     while (line.len > 0) {
         const char *word = text_copy_slice(s->mem, text_word(&line));
+        here.appends |=
+            strncmp(word, ">>", 2) == 0 || strcmp(word, "-a") == 0 || strcmp(word, "--append") == 0;
         word += strspn(word, ">");
         here.name = is_name_of_unit_file(word) ? word : here.name;
     }
@@ -223,6 +226,45 @@ static void add_line_of_script(struct buf *out, struct slice line, bool is_quote
     buf_add_u8(out, '\n');
 }
 
+/* Returns the file to which the here-document appends, if the same script has written it. */
+static struct unit_source *appended_file(struct settings *s, const struct here_document *here)
+{
+    for (size_t i = s->unit_files.count; here->appends && here->name != s->path && i-- > 0;) {
+        struct unit_source *file = &s->unit_files.items[i];
+        if (file->content.start.path == s->path && strcmp(file->name, here->name) == 0) {
+            return file;
+        }
+    }
+    return NULL;
+}
+
+/* The body is from line `first` to before line `end` of the script. */
+static void add_body(struct settings *s, const struct here_document *here, struct slice body,
+                     size_t first, size_t end)
+{
+    struct unit_source *file = appended_file(s, here);
+    if (file == NULL && !unit_files_recognise(body)) {
+        if (text_find(body, "ETCD_") >= 0) {
+            settings_note_ignored(s, first,
+                                  "of a script that writes a unit, only the unit is read");
+        }
+        return;
+    }
+    if (file == NULL) {
+        file = add(s, here->name, body, first);
+        file->content.may_be_fragment = here->appends || here->name == s->path;
+        file->written.mem = s->mem;
+        file->next_line = first;
+    }
+    for (; file->next_line < first; file->next_line++) {
+        buf_add_u8(&file->written, '\n');
+    }
+    buf_add_slice(&file->written, body);
+    file->next_line = end;
+    file->content.text = buf_slice(&file->written);
+    file->content.is_template |= !here->is_quoted || text_find(body, "{{") >= 0;
+}
+
 static bool begins_unit(struct slice line)
 {
     return slice_eq_str(line, "[Unit]") || slice_eq_str(line, "[Service]") ||
@@ -233,7 +275,7 @@ static bool begins_unit(struct slice line)
 static bool add_written(struct settings *s, struct slice text)
 {
     const size_t before = s->unit_files.count;
-    for (size_t number = 1; text.len > 0; number++) {
+    for (size_t number = 1; text.len > 0 && s->unit_files.count <= UNIT_FILES_MAX; number++) {
         const struct slice command = text_trim(text_line(&text));
         if (s->unit_files.count == before && begins_unit(command)) {
             return false; /* the text is no script, so a later `<<` is a part of a value */
@@ -249,12 +291,8 @@ static bool add_written(struct settings *s, struct slice text)
             }
             add_line_of_script(&body, line, here.is_quoted);
         }
-        if (unit_files_recognise(buf_slice(&body))) {
-            add(s, here.name, buf_slice(&body), first)->content.is_template |= !here.is_quoted;
-        } else if (text_find(buf_slice(&body), "ETCD_") >= 0) {
-            settings_note_ignored(s, first,
-                                  "of a script that writes a unit, only the unit is read");
-        }
+        add_body(s, &here, buf_slice(&body), first, number);
+        buf_fini(&body);
     }
     return s->unit_files.count > before;
 }

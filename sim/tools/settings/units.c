@@ -5,8 +5,6 @@
 #include "impl.h"
 #include "server/flags.h"
 
-#define UNIT_FILES_MAX 256
-
 struct taking {
     struct settings *s;
     const struct systemd_unit *unit;

@@ -92,6 +92,15 @@ class Forms(Case):
         self.expect(None, FIX + "Environment=\n")
         self.expect(None, FIX + "[Service]\nExecStart=etcd", ":1: this is ignored")
 
+    def test_a_fix_that_a_script_writes(self):
+        def script(unit, command, fix):
+            return {"setup": f"cat >etcd.service <<EOF\n{unit}EOF\n{command} <<EOF\n{fix}EOF\n"}
+        for command in "cat >>etcd.service", "tee -a etcd.service":
+            self.expect(2, script(UNIT, command, FIX))
+            self.expect(1, script(UNIT + "[Install]\n", command, FIX), "setup:8: this is ignored")
+        self.expect(2, script(UNIT, "cat >etcd.service.d/a.conf", DROP_IN))
+        self.expect(1, script(UNIT, "cat >etcd.service.d/a.conf", FIX), "setup:7: this is ignored")
+
     def test_a_shown_command_with_a_shell(self):
         for script in 'A=$(nproc) etcd --snapshot-count="${N}"', "mkdir a ; exec etcd --snapshot-count '2'":
             self.expect(2, SHOWN.replace("/usr/bin/etcd --snapshot-count ${N}", "/bin/bash -c " + script))

@@ -85,6 +85,8 @@ def result_rows(path: pathlib.Path) -> Iterator[str]:
         for (table,) in db.execute("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name").fetchall():
             columns = [f'"{row[1]}"' for row in db.execute(f"PRAGMA table_info({table})") if row[1] not in VARYING_FIELDS]
             rows = [f"{table}: {row}" for row in db.execute(f"SELECT {', '.join(columns)} FROM {table}")]
+            if table == "probe":  # its rows are in the order in which the linker has placed the modules
+                rows.sort()
             yield from rows[:ROWS_SHOWN]
             if len(rows) > ROWS_SHOWN:
                 yield f"{table}: {len(rows)} rows, {hashlib.sha256(str(rows).encode()).hexdigest()[:16]}"

@@ -141,42 +141,47 @@ static bool is_valid(const struct key *key, const char *value)
     }
 }
 
-static void store(struct reading *r, const char *key, const char *value)
+/* Returns the setting of the key, which has the present line as its place. A new one is empty. */
+static struct systemd_setting *assigned(struct reading *r, const char *key)
 {
     struct systemd_unit *unit = r->unit;
     const struct systemd_setting *old = systemd_unit_setting(unit, key);
-    const struct systemd_setting setting = {old != NULL ? old->key : text_copy(unit->mem, key),
-                                            text_copy(unit->mem, value),
-                                            systemd_place_of(r, r->key)};
+    const size_t index = old != NULL ? (size_t)(old - unit->settings.items) : unit->settings.count;
     if (old == NULL) {
-        *ARRAY_PUSH(unit->mem, unit->settings) = setting;
-    } else {
-        mem_free(unit->mem, old->value);
-        unit->settings.items[old - unit->settings.items] = setting;
+        *ARRAY_PUSH(unit->mem, unit->settings) =
+            (struct systemd_setting){.key = text_copy(unit->mem, key), .bytes.mem = unit->mem};
     }
+    unit->settings.items[index].place = systemd_place_of(r, r->key);
+    return &unit->settings.items[index];
+}
+
+static void store(struct reading *r, const char *key, const char *value)
+{
+    struct systemd_setting *setting = assigned(r, key);
+    buf_clear(&setting->bytes);
+    buf_add_str(&setting->bytes, value);
+    setting->value = buf_cstr(&setting->bytes);
 }
 
 static void take_list(struct reading *r, const struct key *key, const char *value)
 {
-    const struct systemd_setting *before = systemd_unit_setting(r->unit, r->key);
-    const bool is_negated = key->kind == KEY_FILTER && *value == '~';
-    struct buf list = {.mem = r->unit->mem};
-    if (before != NULL && (*value != '\0' || key->kind == KEY_DEPENDENCIES)) {
-        buf_add_str(&list, before->value);
+    struct systemd_setting *setting = assigned(r, r->key);
+    struct buf *list = &setting->bytes;
+    if (*value == '\0' && key->kind != KEY_DEPENDENCIES) {
+        buf_clear(list);
     }
-    if (is_negated) {
+    if (key->kind == KEY_FILTER && *value == '~') {
         struct slice rest = slice_str(value + 1);
         do {
-            buf_add_str(&list, list.len > 0 ? " ~" : "~");
-            buf_add_slice(&list, text_word(&rest));
+            buf_add_str(list, list->len > 0 ? " ~" : "~");
+            buf_add_slice(list, text_word(&rest));
         } while (rest.len > 0);
     } else if (*value != '\0') {
-        buf_printf(&list, "%s%s", list.len > 0 ? " " : "", value);
+        buf_printf(list, "%s%s", list->len > 0 ? " " : "", value);
     } else if (strcmp(r->key, "CapabilityBoundingSet") == 0) {
-        buf_add_str(&list, "none"); /* here, an empty value is the empty set */
+        buf_add_str(list, "none"); /* here, an empty value is the empty set */
     }
-    store(r, r->key, buf_cstr(&list));
-    buf_fini(&list);
+    setting->value = buf_cstr(list);
 }
 
 /* Takes a value in which systemd resolves specifiers. */

@@ -1,4 +1,5 @@
 /* Quotes and escapes (systemd.syntax(7)), and specifiers (systemd.unit(5)). */
+#define _GNU_SOURCE /* for memmem and strnlen */
 #include <ctype.h>
 
 #include "base/macros.h"
@@ -64,13 +65,18 @@ static size_t add_escape(struct buf *out, const char *text)
     return 3;
 }
 
+/* Bounds the search for the end of a placeholder, which is repeated for each one that has none. */
+#define PLACEHOLDER_BYTES_MAX 4096
+
 /* Returns the length of the placeholder at the front of the text; 0: there is none. */
 static size_t placeholder_length(const char *text)
 {
     static const char *const marks[][2] = {{"{{", "}}"}, {"$(", ")"}, {"`", "`"}};
     for (size_t i = 0; i < COUNT(marks); i++) {
         const bool opens = strncmp(text, marks[i][0], strlen(marks[i][0])) == 0;
-        const char *end = opens ? strstr(text + 1, marks[i][1]) : NULL;
+        const char *end = opens ? memmem(text + 1, strnlen(text + 1, PLACEHOLDER_BYTES_MAX),
+                                         marks[i][1], strlen(marks[i][1]))
+                                : NULL;
         if (end != NULL) {
             return (size_t)(end - text) + strlen(marks[i][1]);
         }

@@ -52,11 +52,15 @@ static struct unit_source *add(struct settings *s, const char *name, struct slic
     return file;
 }
 
+static bool is_name_of_drop_in(const char *path)
+{
+    return text_ends_with(path, ".conf") && strstr(path, "service.d/") != NULL;
+}
+
 static bool is_name_of_unit_file(const char *path)
 {
     return strchr(path, ' ') == NULL &&
-           (text_ends_with(path, ".service") ||
-            (text_ends_with(path, ".conf") && strstr(path, "service.d/") != NULL));
+           (text_ends_with(path, ".service") || is_name_of_drop_in(path));
 }
 
 /* systemctl cat ---------------------------------------------------------------------------------*/
@@ -226,10 +230,10 @@ static void add_line_of_script(struct buf *out, struct slice line, bool is_quote
     buf_add_u8(out, '\n');
 }
 
-/* Returns the file to which the here-document appends, if the same script has written it. */
-static struct unit_source *appended_file(struct settings *s, const struct here_document *here)
+/* Returns the file of the here-document, if the same script has written it before. */
+static struct unit_source *earlier_file(struct settings *s, const struct here_document *here)
 {
-    for (size_t i = s->unit_files.count; here->appends && here->name != s->path && i-- > 0;) {
+    for (size_t i = s->unit_files.count; here->name != s->path && i-- > 0;) {
         struct unit_source *file = &s->unit_files.items[i];
         if (file->content.start.path == s->path && strcmp(file->name, here->name) == 0) {
             return file;
@@ -242,7 +246,7 @@ static struct unit_source *appended_file(struct settings *s, const struct here_d
 static void add_body(struct settings *s, const struct here_document *here, struct slice body,
                      size_t first, size_t end)
 {
-    struct unit_source *file = appended_file(s, here);
+    struct unit_source *file = earlier_file(s, here);
     if (file == NULL && !unit_files_recognise(body)) {
         if (text_find(body, "ETCD_") >= 0) {
             settings_note_ignored(s, first,
@@ -250,11 +254,12 @@ static void add_body(struct settings *s, const struct here_document *here, struc
         }
         return;
     }
-    if (file == NULL) {
-        file = add(s, here->name, body, first);
+    if (file == NULL || !here->appends) {
+        file = file != NULL ? file : add(s, here->name, body, first);
+        file->content.start.line = file->next_line = first;
         file->content.may_be_fragment = here->appends || here->name == s->path;
         file->written.mem = s->mem;
-        file->next_line = first;
+        buf_clear(&file->written);
     }
     for (; file->next_line < first; file->next_line++) {
         buf_add_u8(&file->written, '\n');
@@ -303,7 +308,8 @@ void unit_files_add(struct settings *s, struct slice text)
     if (text_find(text, SHOWN_COMMAND) >= 0) {
         add_shown(s, text);
     } else if (!add_written(s, text) && !add_listed(s, plain)) {
-        (void)add(s, s->path, plain, 1);
+        /* A file that lies among the drop-ins is one, and not an excerpt. */
+        add(s, s->path, plain, 1)->content.may_be_fragment = !is_name_of_drop_in(s->path);
     }
     if (s->launcher == LAUNCHER_UNKNOWN) {
         s->launcher = LAUNCHER_SYSTEMD;

@@ -100,6 +100,11 @@ class Forms(Case):
             self.expect(1, script(UNIT + "[Install]\n", command, FIX), "setup:8: this is ignored")
         self.expect(2, script(UNIT, "cat >etcd.service.d/a.conf", DROP_IN))
         self.expect(1, script(UNIT, "cat >etcd.service.d/a.conf", FIX), "setup:7: this is ignored")
+        self.expect(None, script(UNIT, "cat >etcd.service", "[Service]\nExecStart=/usr/bin/etcd\n"))
+
+    def test_a_drop_in_without_a_section_has_no_effect(self):
+        self.expect(1, {"etcd.service": UNIT, "etcd.service.d/a.conf": FIX}, "a.conf:1: this is ignored")
+        self.expect(None, {"etcd.service.d/a.conf": FIX}, "a.conf:1: this is ignored")
 
     def test_a_shown_command_with_a_shell(self):
         for script in 'A=$(nproc) etcd --snapshot-count="${N}"', "mkdir a ; exec etcd --snapshot-count '2'":

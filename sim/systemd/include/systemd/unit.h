@@ -41,7 +41,8 @@ struct systemd_variables {
 
 struct systemd_setting {
     const char *key;
-    char *value;                /* of a list: all its words; "": it was reset */
+    const char *value;          /* of a list: all its words; "": it was reset */
+    struct buf bytes;           /* holds the value */
     struct systemd_place place; /* of the last assignment */
 };
 

@@ -115,10 +115,14 @@ class Connections(Calls):
                              "at: 0s, delay-request: {key: b}, for: 1h", until=4, apps="w: {finally: b is 1}")
         self.assertEqual(lines, ["2 put a ok"])
 
-    def test_a_member_that_stops_may_wait_for_a_connection_that_is_held(self):
-        file = self.write_scenario("members: 3\nleader: n1\napps: {w: {endpoints: n1}}\nuntil: 20s\nprobe: {put: 200ms}",
-                                   "at: 0s, delay-request: {method: Put}, for: 15s", "after: 7s, stop: n1, for: 1s")
-        self.quorate("run", file, "--on", "sim:etcd", "--app", "w=while :; do etcdctl put a 1; sleep 15; done")
+    def test_a_member_that_stops_may_wait_for_a_request_whose_client_has_gone(self):
+        """The member has the head of the request. Its body and the end of the connection are held."""
+        self.write("w.sh", r"""curl -s -m 2 --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY --http1.1 \
+            -H 'Expect: 100-continue' ${ETCDCTL_ENDPOINTS%%,*}/v3/kv/put -d '{"key": "YQ=="}'; sleep 999""")
+        file = self.write_scenario("members: 3\nleader: n1\ntls: true\napps: {w: {recovery-check: false}}\nuntil: 25s",
+                                   "at: 0s, delay-request: {method: Put}, for: 22s", "after: 10s, stop: n1, for: 1s")
+        said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=sh w.sh")
+        self.assertRegex(said, r"\n +1[5-9]\.\d+ +n[23] +leader")
 
     def test_a_run_in_which_the_step_waits_is_the_same_for_the_application(self):
         text = "for key in a b c; do put $key; date +%N; done"

@@ -1,4 +1,6 @@
-/* Checks the expectations about figures, at the end and during intervals. */
+/* Checks the expectations about figures, at the end and during intervals. A figure that covers the
+ * rest of the run fails after the timeline only if it is too high already, and is checked again
+ * after the run. */
 #include "figures/figures.h"
 #include "base/text.h"
 #include "figures/app_calls.h"
@@ -250,10 +252,14 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
     size_t missing = e->group;
     bool found = false;
     ARRAY_EACH (f, j->figures.list) {
-        if (is_limited_by(f, e)) {
-            check_value(j, e, f);
-            found = true;
+        if (!is_limited_by(f, e)) {
+            continue;
         }
+        if (!figure_covers_rest_of_run(j->journal, e->kind, j->to_ns) ||
+            is_exceeded_for_good(&e->compare, f->value)) {
+            check_value(j, e, f);
+        }
+        found = true;
     }
     for (size_t i = scenario_group_count(s); i-- > 0 && e->group == GROUP_EACH && found;) {
         bool lacks =
@@ -271,10 +277,36 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
     }
 }
 
-static void check_list(struct journal *journal, const struct figure_expects *list,
-                       const char *during, struct span span)
+/* True if the limit has failed for the leaders of this application. */
+static bool has_failed(const struct journal *journal, const struct figure_expect *e, size_t group)
 {
-    if (list->count == 0) {
+    const uint64_t instances = app_instances(scenario_group_app(journal->s, group));
+    ARRAY_EACH (failure, journal->failures) {
+        if (failure->limit == e &&
+            (failure->origin.instances == 0 || (failure->origin.instances & instances) != 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_one_after_run(struct figure_checking *j, const struct figure_expect *e)
+{
+    ARRAY_EACH (f, j->figures.list) {
+        if (is_limited_by(f, e) && !has_failed(j->journal, e, f->group)) {
+            check_value(j, e, f);
+        }
+    }
+}
+
+static void check_list(struct journal *journal, const struct figure_expects *list,
+                       const char *during, struct span span, bool is_after_run)
+{
+    bool has_any = false;
+    ARRAY_EACH (e, *list) {
+        has_any |= !is_after_run || figure_covers_rest_of_run(journal, e->kind, span.to_ns);
+    }
+    if (!has_any) {
         return;
     }
     const struct figures figures =
@@ -282,8 +314,12 @@ static void check_list(struct journal *journal, const struct figure_expects *lis
                            : figures_during(journal, span.from_ns, span.to_ns);
     struct figure_checking j = {journal,      figures,    during,
                                 span.from_ns, span.to_ns, span_is_final(journal, &span)};
-    for (size_t i = 0; i < list->count; i++) {
-        check_one(&j, &list->items[i]);
+    ARRAY_EACH (e, *list) {
+        if (!is_after_run) {
+            check_one(&j, e);
+        } else if (figure_covers_rest_of_run(journal, e->kind, span.to_ns)) {
+            check_one_after_run(&j, e);
+        }
     }
     figures_fini(&j.figures);
 }
@@ -321,19 +357,29 @@ bool expected_figures_await_requests(const struct journal *journal)
     return awaits;
 }
 
-void check_expected_figures(const struct facts *facts)
+static void check_lists(struct journal *journal, bool is_after_run)
 {
-    struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->end_count; i++) {
-        check_list(journal, &journal->s->ends[i].figures, NULL, span_of_timeline(journal));
+        check_list(journal, &journal->s->ends[i].figures, NULL, span_of_timeline(journal),
+                   is_after_run);
     }
     for (size_t i = 0; i < journal->s->interval_count; i++) {
         const struct interval_expect *e = &journal->s->intervals[i];
         const struct span span = span_of_interval(journal, e);
         if (span.from_ns != NEVER_NS && span.to_ns != NEVER_NS) {
-            check_list(journal, &e->figures, e->text, span);
-        } else if (e->figures.count > 0) {
+            check_list(journal, &e->figures, e->text, span, is_after_run);
+        } else if (e->figures.count > 0 && !is_after_run) {
             fail_open_interval(journal, e);
         }
     }
+}
+
+void check_expected_figures(const struct facts *facts)
+{
+    check_lists(facts->journal, false);
+}
+
+void check_expected_leaders(const struct facts *facts)
+{
+    check_lists(facts->journal, true);
 }

@@ -115,11 +115,16 @@ static bool accepts_any(const struct compare *lost)
     return lost->value == 0 && scenario_compare(lost, 0) && scenario_compare(lost, INT64_MAX);
 }
 
+static const char *expected_losses(struct journal *journal, const struct compare *lost)
+{
+    return text_printf(journal->mem, "%s %lld writes", scenario_compare_name(lost->op),
+                       (long long)lost->value);
+}
+
 static void check_lost(struct journal *journal, size_t step)
 {
     const struct compare *lost = &journal->s->steps[step].expect.lost;
-    const char *expected = text_printf(journal->mem, "%s %lld writes",
-                                       scenario_compare_name(lost->op), (long long)lost->value);
+    const char *expected = expected_losses(journal, lost);
     bool entered = false;
     for (size_t i = 1; i < journal->epochs.count; i++) {
         if (!step_enters(journal, step, i)) {
@@ -157,6 +162,36 @@ static bool may_become_expected(const struct journal *journal)
     return false;
 }
 
+/* Checks what needs no expectation. Returns true if the epoch could have lost writes, and has not.
+ */
+static bool check_epoch(struct journal *journal, size_t index)
+{
+    const struct epoch *epoch = &journal->epochs.items[index];
+    if (epoch->kept < epoch->owed) {
+        fail(journal, index, (struct position){0},
+             text_printf(journal->mem, "none up to entry %llu, which %s knew to be committed",
+                         (unsigned long long)epoch->owed,
+                         journal->members[epoch->member].spec->name));
+        return false;
+    }
+    if (is_expected(journal, index) || may_become_expected(journal) ||
+        (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
+        return false;
+    }
+    if (epoch_lost(journal, index) == 0) {
+        return true;
+    }
+    if (epoch->backup != NULL) {
+        report_restore(journal, index);
+    } else if (journal->s->runbook && epoch->member != SIZE_MAX) {
+        fail_runbook(journal, index);
+    } else {
+        fail(journal, index, (struct position){0},
+             "no lost writes, because no `start` step has `expect: {lost: ...}`");
+    }
+    return false;
+}
+
 /* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
  * no write may be lost. */
 static void check_epochs(struct journal *journal)
@@ -167,27 +202,8 @@ static void check_epochs(struct journal *journal)
         }
     }
     for (size_t i = 1; i < journal->epochs.count; i++) {
-        const struct epoch *epoch = &journal->epochs.items[i];
-        if (epoch->kept < epoch->owed) {
-            fail(journal, i, (struct position){0},
-                 text_printf(journal->mem, "none up to entry %llu, which %s knew to be committed",
-                             (unsigned long long)epoch->owed,
-                             journal->members[epoch->member].spec->name));
-            continue;
-        }
-        if (is_expected(journal, i) || may_become_expected(journal) ||
-            (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
-            continue;
-        }
-        if (epoch_lost(journal, i) == 0) {
+        if (check_epoch(journal, i)) {
             rule_held(journal, RULE_EPOCH_LOST);
-        } else if (epoch->backup != NULL) {
-            report_restore(journal, i);
-        } else if (journal->s->runbook && epoch->member != SIZE_MAX) {
-            fail_runbook(journal, i);
-        } else {
-            fail(journal, i, (struct position){0},
-                 "no lost writes, because no `start` step has `expect: {lost: ...}`");
         }
     }
 }
@@ -204,6 +220,27 @@ void check_lost_writes_after_backup(const struct facts *facts)
 {
     if (facts->journal->runbook->backups->snapshots.count > 0) {
         check_epochs(facts->journal);
+    }
+}
+
+/* A new cluster may begin to serve after the timeline, and an old one may acknowledge further
+ * writes. */
+void check_late_losses(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    if (journal->runbook->backups->snapshots.count > 0 ||
+        rule_has_failed(journal, RULE_EPOCH_LOST)) {
+        return;
+    }
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        (void)check_epoch(journal, i);
+        for (size_t step = 0; step < journal->s->step_count; step++) {
+            const struct compare *lost = &journal->s->steps[step].expect.lost;
+            if (lost->op != COMPARE_NONE && step_enters(journal, step, i) &&
+                is_exceeded_for_good(lost, (int64_t)epoch_lost(journal, i))) {
+                fail(journal, i, lost->at, expected_losses(journal, lost));
+            }
+        }
     }
 }
 

@@ -142,6 +142,12 @@ bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t g
     }
 }
 
+bool figure_covers_rest_of_run(const struct journal *journal, enum figure_kind kind, int64_t to_ns)
+{
+    return (kind == FIGURE_MOST_LEADERS || kind == FIGURE_SEVERAL_LEADERS) &&
+           to_ns >= journal->end_ns;
+}
+
 size_t figures_rank(size_t count, size_t percent)
 {
     return (count * percent + 99) / 100 - 1;

@@ -1,7 +1,11 @@
-/* The figures of applications: how many of their instances led, and when none did. */
+/* The figures of applications: how many of their instances led, and when none did.
+ *
+ * Several leaders are a matter of safety, so an interval that reaches the end of the timeline
+ * includes those of the rest of the run. Everything else is about the timeline only. */
 #include "impl.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 
 /* Real processes write into pipes of their own, so lines within this time may be read in another
  * order than they were printed. */
@@ -20,14 +24,15 @@ struct leads {
     size_t cap;
 };
 
-/* Divides the timeline. The caller frees the items. */
-static struct leads leads_of(const struct journal *journal, const struct app_spec *app)
+/* Divides the time from the beginning of the timeline to `to_ns`. The caller frees the items. */
+static struct leads leads_of(const struct journal *journal, const struct app_spec *app,
+                             int64_t to_ns)
 {
     struct leads leads = {0};
-    struct lead now = {journal->zero_ns, journal->end_ns, 0};
+    struct lead now = {journal->zero_ns, to_ns, 0};
     for (size_t i = 0; i < journal->instance_events.count; i++) {
         const struct instance_event *e = &journal->instance_events.items[i];
-        if (e->instance - app->first >= app->count || e->time_ns >= journal->end_ns) {
+        if (e->instance - app->first >= app->count || e->time_ns >= to_ns) {
             continue;
         }
         uint64_t set =
@@ -60,6 +65,37 @@ static bool is_measured(const struct measuring *m, const struct lead *lead)
                                         : figure_overlap_ns(m, lead->from_ns, lead->to_ns) > 0;
 }
 
+/* Returns the interval in which several leaders count. */
+static struct measuring with_rest_of_run(const struct measuring *m)
+{
+    struct measuring whole = *m;
+    if (figure_covers_rest_of_run(m->journal, FIGURE_SEVERAL_LEADERS, m->to_ns)) {
+        whole.to_ns = MAX(m->to_ns, journal_now(m->journal) + 1);
+    }
+    return whole;
+}
+
+struct overlaps {
+    int64_t most; /* leaders; 0: there never were several */
+    int64_t sum_ns;
+};
+
+static struct overlaps overlaps_of(const struct measuring *m, const struct app_spec *app)
+{
+    const struct measuring whole = with_rest_of_run(m);
+    struct leads leads = leads_of(m->journal, app, MAX(whole.to_ns, m->journal->end_ns));
+    struct overlaps overlaps = {0};
+    ARRAY_EACH (lead, leads) {
+        const int64_t count = leaders_in(m->journal, lead);
+        if (count > 1 && is_measured(&whole, lead)) {
+            overlaps.most = MAX(overlaps.most, count);
+            overlaps.sum_ns += figure_overlap_ns(&whole, lead->from_ns, lead->to_ns);
+        }
+    }
+    mem_free(m->journal->mem, leads.items);
+    return overlaps;
+}
+
 /* True if the time before the first leader is more than the start of the program. */
 static bool was_hindered(const struct measuring *m, const struct lead *first)
 {
@@ -90,21 +126,20 @@ void measure_leaders(struct measuring *m, size_t group)
     const struct app_spec *app = scenario_group_app(journal->s, group);
     int64_t most = 0;
     int64_t changes = 0;
-    int64_t several_ns = 0;
     int64_t without_ns = 0;
     int64_t longest_ns = 0;
     uint64_t last = 0; /* the leader that began last */
     if (app->patterns[SIGN_LEADS] == NULL) {
         return;
     }
-    struct leads leads = leads_of(journal, app);
+    const struct overlaps overlaps = overlaps_of(m, app);
+    struct leads leads = leads_of(journal, app, journal->end_ns);
     for (size_t i = 0; i < leads.count; i++) {
         const struct lead *lead = &leads.items[i];
         int64_t length_ns = figure_overlap_ns(m, lead->from_ns, lead->to_ns);
         int64_t count = is_measured(m, lead) ? leaders_in(journal, lead) : 0;
         uint64_t new = lead->set & ~(i > 0 ? lead[-1].set : 0);
         most = count > most ? count : most;
-        several_ns += count > 1 ? length_ns : 0;
         changes += last != 0 && (new & ~last) != 0 && lead->from_ns >= m->from_ns &&
                    lead->from_ns < m->to_ns;
         last = new != 0 ? new : last;
@@ -123,8 +158,8 @@ void measure_leaders(struct measuring *m, size_t group)
                            &longest);
     }
     mem_free(journal->mem, leads.items);
-    figure_add(m, FIGURE_MOST_LEADERS, group, most);
-    figure_add(m, FIGURE_SEVERAL_LEADERS, group, several_ns);
+    figure_add(m, FIGURE_MOST_LEADERS, group, MAX(most, overlaps.most));
+    figure_add(m, FIGURE_SEVERAL_LEADERS, group, overlaps.sum_ns);
     figure_add(m, FIGURE_LEADER_CHANGES, group, changes);
     figure_add_bounded(m, FIGURE_WITHOUT_HOLDER, group, without_ns, without);
     figure_add_bounded(m, FIGURE_HOLDER_GAP, group, longest_ns, longest);
@@ -145,6 +180,9 @@ static void write_lead(const struct journal *journal, const struct lead *lead, s
     buf_add_str(out, "s to ");
     format_time(journal, lead->to_ns, out);
     buf_add_str(out, "s");
+    if (lead->from_ns >= journal->end_ns) {
+        buf_add_str(out, ", after the timeline; several leaders count in the whole run");
+    }
 }
 
 /* Returns the longest time that counts for the figure; zeros: there is none. */
@@ -160,14 +198,16 @@ static struct lead worst_lead(const struct measuring *m, const struct figure *fi
         figure_types[figure->kind].scopes == OF_CALLS) {
         return worst;
     }
-    struct leads leads = leads_of(journal, app);
+    const struct measuring counted = of_gaps ? *m : with_rest_of_run(m);
+    struct leads leads =
+        leads_of(journal, app, of_gaps ? journal->end_ns : MAX(counted.to_ns, journal->end_ns));
     for (const struct lead *lead = leads.items; lead < leads.items + leads.count; lead++) {
-        int64_t length_ns = figure_overlap_ns(m, lead->from_ns, lead->to_ns);
+        int64_t length_ns = figure_overlap_ns(&counted, lead->from_ns, lead->to_ns);
         int64_t least =
             figure->kind == FIGURE_MOST_LEADERS && figure->value > 2 ? figure->value : 2;
         bool fits = of_gaps ? lead->set == 0 && (lead > leads.items || was_hindered(m, lead))
                             : leaders_in(journal, lead) >= least;
-        if (fits && is_measured(m, lead) && length_ns > worst_ns) {
+        if (fits && is_measured(&counted, lead) && length_ns > worst_ns) {
             worst = *lead;
             worst_ns = length_ns;
         }

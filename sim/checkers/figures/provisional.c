@@ -140,6 +140,10 @@ void widen_for_rest_of_run(const struct measuring *m, struct figure *f)
 {
     const enum growth growth = growth_of(f->kind);
     struct bounds *b = &f->bounds;
+    if (figure_covers_rest_of_run(m->journal, f->kind, m->to_ns)) {
+        b->upper = FIGURE_UNBOUNDED;
+        return;
+    }
     if (growth == BY_REQUESTS || (m->rest_ns == 0 && !may_grow_afterwards(m, f))) {
         return;
     }

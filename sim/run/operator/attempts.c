@@ -77,7 +77,7 @@ static void on_exited(struct timeline *t, int code)
 static void kill_script(struct timeline *t)
 {
     app_process_stop(t->application, SIGNAL_KILL);
-    t->application->view->state = INSTANCE_DOWN;
+    t->application->view->state = t->application->view->present_state = INSTANCE_DOWN;
     app_process_note(t->application, NULL);
 }
 

@@ -40,7 +40,7 @@ void app_process_note(struct app_process *process, const char *line)
     struct journal *journal = process->timeline->journal;
     *PUSH(journal, journal->instance_events) =
         (struct instance_event){journal_now(journal), (size_t)(process->view - journal->instances),
-                                process->view->state, line};
+                                process->view->present_state, line};
 }
 
 static void add_shown(struct buf *out, struct slice line)
@@ -123,6 +123,9 @@ static void on_line(struct task *task, struct slice line, void *data)
     struct slice shown = line.len > 0 ? add_to_tail(process, line) : line;
     app_causes_read(process, buf_slice(&process->line));
     bool changes = process->read != NULL && process->read(process, buf_cstr(&process->line));
+    if (process->muted && changes) {
+        note_change(process);
+    }
     if (process->muted || (!changes && shown.len == 0)) {
         return;
     }

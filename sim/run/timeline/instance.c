@@ -35,25 +35,46 @@ static void set_timer(struct instance *instance, struct engine_event *event, int
 
 /* States ----------------------------------------------------------------------------------------*/
 
+/* True if changes of the instance's state are recorded now. Two leaders count in the whole run. */
+static bool is_followed(const struct instance *instance)
+{
+    const enum run_phase phase = timeline_of(instance)->journal->phase;
+    return phase == RUN_TIMELINE ||
+           (phase == RUN_SETTLING && instance->app->patterns[SIGN_LEADS] != NULL);
+}
+
+static enum instance_state state_of(const struct instance *instance)
+{
+    if (!instance_runs(instance)) {
+        return INSTANCE_DOWN;
+    }
+    if (instance->paused) {
+        return INSTANCE_PAUSED;
+    }
+    if (instance->leads && !engine_is_set(&instance->waking)) {
+        return INSTANCE_LEADING;
+    }
+    return instance->ready ? INSTANCE_READY : INSTANCE_STARTING;
+}
+
 /* Brings the view up to date. Returns true if its state has changed. */
 static bool update_view(struct instance *instance)
 {
     struct instance_view *view = instance->process.view;
-    enum instance_state before = view->state;
-    view->state = !instance_runs(instance)                               ? INSTANCE_DOWN
-                  : instance->paused                                     ? INSTANCE_PAUSED
-                  : instance->leads && !engine_is_set(&instance->waking) ? INSTANCE_LEADING
-                  : instance->ready                                      ? INSTANCE_READY
-                                                                         : INSTANCE_STARTING;
-    view->ever_ready = view->ever_ready || instance->ready;
-    view->ever_led = view->ever_led || instance->leads;
-    timeline_of(instance)->changed = true;
-    return view->state != before;
+    const enum instance_state before = view->present_state;
+    view->present_state = state_of(instance);
+    if (timeline_of(instance)->journal->phase == RUN_TIMELINE) {
+        view->state = view->present_state;
+        view->ever_ready = view->ever_ready || instance->ready;
+        view->ever_led = view->ever_led || instance->leads;
+        timeline_of(instance)->changed = true;
+    }
+    return view->present_state != before;
 }
 
 static void note_state(struct instance *instance)
 {
-    if (timeline_of(instance)->journal->phase == RUN_TIMELINE && update_view(instance)) {
+    if (is_followed(instance) && update_view(instance)) {
         app_process_note(&instance->process, NULL);
     }
 }
@@ -72,7 +93,9 @@ static void confirm_lead(struct instance *instance)
 static void on_awake(struct engine_event *event)
 {
     struct instance *instance = container_of(event, struct instance, waking);
-    if (timeline_of(instance)->journal->phase == RUN_TIMELINE) {
+    if (instance->process.muted) {
+        instance->leads = false; /* it has only been resumed to shut down */
+    } else if (is_followed(instance)) {
         confirm_lead(instance);
         (void)update_view(instance);
     }
@@ -87,6 +110,7 @@ static bool says(const struct instance *instance, enum app_sign sign, const char
 static bool read_signs(struct instance *instance, const char *line)
 {
     struct timeline *t = timeline_of(instance);
+    struct instance_view *view = instance->process.view;
     bool ready = instance->ready;
     bool leads = instance->leads;
     bool waking = engine_is_set(&instance->waking);
@@ -97,7 +121,7 @@ static bool read_signs(struct instance *instance, const char *line)
     } else if ((!leads || waking) && says(instance, SIGN_LEADS, line) &&
                !says(instance, SIGN_YIELDS, line)) {
         instance->ready = instance->leads = true;
-        instance->led_since_ns = leads ? instance->led_since_ns : journal_now(t->journal);
+        view->led_since_ns = leads ? view->led_since_ns : journal_now(t->journal);
         if (waking) {
             confirm_lead(instance);
         }
@@ -110,28 +134,12 @@ static bool read_signs(struct instance *instance, const char *line)
     return true;
 }
 
-/* Records a leader after the timeline if its application had none at the end. Views stay as the
- * timeline has left them. */
-static void note_late_leader(struct instance *instance)
-{
-    struct timeline *t = timeline_of(instance);
-    const struct app_spec *app = instance->app;
-    for (size_t i = app->first; i < app->first + app->count; i++) {
-        if (t->instances[i].process.view->state == INSTANCE_LEADING) {
-            return;
-        }
-    }
-    *PUSH(t->journal, t->journal->instance_events) = (struct instance_event){
-        journal_now(t->journal), (size_t)(instance - t->instances), INSTANCE_LEADING, NULL};
-}
-
 static bool read_line(struct app_process *process, const char *line)
 {
     struct instance *instance = container_of(process, struct instance, process);
-    bool changes = process->timeline->journal->phase == RUN_TIMELINE && read_signs(instance, line);
+    bool changes = is_followed(instance) && read_signs(instance, line);
     if (process->timeline->journal->phase == RUN_SETTLING && says(instance, SIGN_LEADS, line) &&
         !says(instance, SIGN_YIELDS, line)) {
-        note_late_leader(instance);
         takeovers_note_leader(instance);
     }
     app_checks_read(instance, line);

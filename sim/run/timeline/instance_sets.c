@@ -37,7 +37,7 @@ static uint64_t newest_leader(const struct timeline *t, uint64_t leaders)
     for (size_t i = 0; i < t->s->instance_count; i++) {
         if ((leaders & bit(i)) != 0 &&
             (newest == SIZE_MAX ||
-             t->instances[i].led_since_ns > t->instances[newest].led_since_ns)) {
+             t->journal->instances[i].led_since_ns > t->journal->instances[newest].led_since_ns)) {
             newest = i;
         }
     }

@@ -67,7 +67,7 @@ static void on_ended(struct app_process *process)
     if (process->task->state == TASK_KILLED) {
         return; /* by application_end */
     }
-    process->view->state = INSTANCE_DOWN;
+    process->view->state = process->view->present_state = INSTANCE_DOWN;
     process->view->ended_ns = journal_now(t->journal);
     app_process_note(process, NULL);
     struct row *row = journal_add_row(
@@ -119,7 +119,7 @@ void application_start(struct timeline *t)
         args = report_files_redirect(args, TASK_OWN_DIR, t->mem);
     }
     if (app_process_start(process, args, NULL, &own_dir, 1)) {
-        process->view->state = INSTANCE_READY;
+        process->view->state = process->view->present_state = INSTANCE_READY;
         app_process_note(process, NULL);
         journal_add_row(t->journal, ROW_PLAIN, COMMAND_NAME,
                         text_printf(t->journal->mem, "starts: %s", args[0]));

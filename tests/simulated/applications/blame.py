@@ -72,9 +72,11 @@ class Acceptance(Case):
         self.assertEqual((run["rule"], run["expectations"]), ("application/decided", "unchecked"))
 
     def test_a_takeover_is_awaited_although_the_cluster_has_not_settled(self):
-        file = known_bug(self, STALL, WARN + "apps: {w: {instances: 2, leads: ^leading}}\nexpect: [{at: end, most-leaders: '<= 1'}]")
+        file = known_bug(self, STALL, WARN + "apps: {w: {instances: 2, leads: ^leading, yields: ^following}}\n"
+                                             "expect: [{at: end, most-leaders: '<= 1'}]")
         first = "w=for i in 1 2 3 4 5 6 7 8; do [ $i$QUORATE_INSTANCE = 11 ] && echo leading; quoratectl put a 1; sleep 1; done; "
-        run = result(self, *file, "--app", first + "[ $QUORATE_INSTANCE = 2 ] && sleep 60 && echo leading; sleep 999")
+        run = result(self, *file, "--app", first + "sleep 59; echo following; [ $QUORATE_INSTANCE = 2 ] && sleep 1 && "
+                                                    "echo leading; sleep 999")
         self.assertEqual((accepted(run), run["expectations"]), ({("known-stalls", STALL)}, "held"))
         run = result(self, *file, "--app", first + "sleep 999", code=6)
         self.assertEqual((run["fingerprint"], run["expectations"]), ("application/decided/takeover", "unchecked"))

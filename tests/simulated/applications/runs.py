@@ -128,7 +128,7 @@ class Steps(Case):
         file = self.scenario(f"w: {{instances: 3, {SIGNS}}}", "at: 2s, rolling-restart: w", more="")
         downs = [(time, name) for time, name, state, _ in self.events(file, FIRST_LEADS.replace("=", "=sleep 1; ", 1))
                  if state == "down"]
-        self.assertEqual(downs, [(2, "w.2"), (3, "w.3"), (4, "w.1")])
+        self.assertEqual(downs[:-3], [(2, "w.2"), (3, "w.3"), (4, "w.1")])  # the last three are the shutdown
 
     def test_ends_are_expected_by_restart_or_a_step(self):
         events = self.events(self.scenario("w: {restart: 2s}"), "w=echo up; sleep 1; exit 3")

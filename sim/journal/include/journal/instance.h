@@ -20,6 +20,9 @@ enum instance_state {
 struct instance_view {
     const char *name;
     enum instance_state state; /* at the end of the timeline it stays as it is */
+    /* The same, but for an application with `leads` it also follows the rest of the run. */
+    enum instance_state present_state;
+    int64_t led_since_ns; /* when its present or last term began */
     bool ever_started;
     bool ever_ready;
     bool ever_led;

@@ -1,7 +1,8 @@
 /* The figures of a run: what its clients and its operator would have measured. They are a function
  * of the journal alone, so they mean the same on every platform.
  *
- * All are computed for an interval of the timeline. Warm-up and settle phase never count.
+ * All are computed for an interval of the timeline. Warm-up and settle phase do not count, except
+ * as figure_covers_rest_of_run says.
  *
  * Each has a lower and an upper bound, which whatever was not observed widens; see enum unseen.
  * Only the bounds decide whether a limit is met. A request of the timeline has a result if it has
@@ -58,7 +59,8 @@
  *              Of an application with `leads`, they are the times in which no instance led.
  * most-leaders, time-with-several-leaders
  *              The most instances of an application that led at once, and the time in which more
- *              than one did. On real processes less than 20 ms do not count.
+ *              than one did. On real processes less than 20 ms do not count. After the timeline,
+ *              only the times with several leaders count.
  * leader-changes
  *              How often an instance began to lead that was not the last one to do so.
  * calls-served, calls-failed, calls-rejected, calls-in-faults, lost-leases, canceled-watches
@@ -145,6 +147,9 @@ const struct figure *figures_find(const struct figures *figures, enum figure_kin
                                   size_t group);
 /* True if the clients of the group send what the figure is made of. */
 bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group);
+/* True if the figure of an interval that ends at `to_ns` also covers the phases after the timeline,
+ * because it is about safety. */
+bool figure_covers_rest_of_run(const struct journal *journal, enum figure_kind kind, int64_t to_ns);
 /* Returns the index of a percentile among `count` sorted values, by nearest rank. */
 size_t figures_rank(size_t count, size_t percent);
 

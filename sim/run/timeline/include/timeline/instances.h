@@ -90,7 +90,6 @@ struct instance {
     /* What the process has said of itself. */
     bool ready;
     bool leads;
-    int64_t led_since_ns;
     bool paused;
     struct engine_event waking; /* set while it may still yield after a pause */
     size_t resumed;             /* index in journal.instance_events of the end of that pause */

@@ -14,8 +14,10 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "held_ranges.h"
 #include "journal/app_keys.h"
 #include "journal/journal.h"
+#include "journal/shared_watches.h"
 
 /* A request that is open for a shorter time may just be on its way. A member may still cancel a
  * younger watch, because it looks for compacted revisions only after it has created it. */
@@ -167,12 +169,42 @@ static bool is_held(const struct journal *journal, const struct app_requests *al
            all->list.items[watch->request].sent_ns + SETTLED_NS <= journal_now(journal);
 }
 
+/* Marks the instance's watches that other instances have to replace, or have replaced. Notes in
+ * `found` which of these has applied. */
+static void find_watches_of_others(const struct journal *journal, size_t instance,
+                                   bool *is_of_others, struct app_recovery *found)
+{
+    const struct app_spec *app = &journal->s->apps[journal->s->instances[instance].app];
+    const struct app_requests *all = &journal->instances[instance].requests;
+    ARRAY_EACH (item, all->keys->ranges) {
+        const struct watched_range *range = *item;
+        bool was_lost = false;
+        for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
+            was_lost |= all->watches.items[watch->index].why_lost != NULL;
+        }
+        if (!was_lost || key_watch_end(all, range->last) == INT64_MAX) {
+            continue;
+        }
+        if (watch_is_declared_shared(journal, app, range->span)) {
+            found->has_shared_watch = true;
+        } else if (watch_is_handed_over(journal, app, instance, range->span)) {
+            found->handed_over = range;
+        } else {
+            continue;
+        }
+        for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
+            is_of_others[watch->index] = true;
+        }
+    }
+}
+
 /* Returns the first of the lost watches that no other has replaced; NULL: there is none. A new
  * watch that the program has closed itself was a replacement, and one that waited for a lock needs
  * none once the lock is won. Sets *has_lost if it has lost any, and *has_won if a lock exempts one.
  */
 static const struct app_watch *unreplaced_watch(const struct journal *journal,
-                                                const struct app_requests *all, bool *has_lost,
+                                                const struct app_requests *all,
+                                                const bool *is_of_others, bool *has_lost,
                                                 bool *has_won)
 {
     int64_t trouble_ns = first_trouble_ns(journal);
@@ -188,6 +220,7 @@ static const struct app_watch *unreplaced_watch(const struct journal *journal,
         } else if (watch->to_ns != INT64_MAX && watch->why_lost == NULL) {
             replaced_ns = MAX(replaced_ns, r->end_ns);
         } else if (watch->to_ns != INT64_MAX && watch->to_ns - r->sent_ns >= SETTLED_NS &&
+                   !is_of_others[watch - all->watches.items] &&
                    !app_keys_has_won(all->keys, watch)) {
             last_ns = MAX(last_ns, watch->to_ns);
         }
@@ -199,7 +232,8 @@ static const struct app_watch *unreplaced_watch(const struct journal *journal,
             continue;
         }
         *has_lost = true;
-        if (watch->to_ns <= replaced_ns || watch->to_ns < last_ns) {
+        if (watch->to_ns <= replaced_ns || watch->to_ns < last_ns ||
+            is_of_others[watch - all->watches.items]) {
             continue;
         }
         if (app_keys_has_won(all->keys, watch)) {
@@ -237,8 +271,14 @@ struct app_recovery app_recovery_of(const struct journal *journal, const struct 
     const struct service_times served = service_times_of(all);
     bool has_lost_watch = false;
     bool holds_watch = false;
+    bool *is_of_others = mem_zalloc(journal->mem, all->watches.count + 1, sizeof(bool));
     const struct app_watch *lost =
-        unreplaced_watch(journal, all, &has_lost_watch, &found.has_won_lock);
+        unreplaced_watch(journal, all, is_of_others, &has_lost_watch, &found.has_won_lock);
+    if (lost != NULL) {
+        find_watches_of_others(journal, (size_t)(view - journal->instances), is_of_others, &found);
+        lost = unreplaced_watch(journal, all, is_of_others, &has_lost_watch, &found.has_won_lock);
+    }
+    mem_free(journal->mem, is_of_others);
     ARRAY_EACH (watch, all->watches) {
         holds_watch = holds_watch || is_held(journal, all, watch);
     }

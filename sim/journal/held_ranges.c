@@ -194,12 +194,12 @@ static size_t weight_of(const struct watch_inquiry *q, const struct key_watch *w
     return key_watch_end(q->all, watch) >= q->times.since_ns ? 1 : 0;
 }
 
-/* True if the range has been unwatched for most of the time since times.steady_ns. A watch from a
- * revision makes up for the pause before it. */
-static bool is_seldom_watched(const struct watch_inquiry *q, const struct watched_range *range)
+/* Returns for how long the range has been watched since `from_ns`. A watch from a revision makes up
+ * for the pause before it. */
+static int64_t time_watched_ns(const struct watch_inquiry *q, const struct watched_range *range,
+                               int64_t from_ns)
 {
     const int64_t now_ns = journal_now(q->journal);
-    const int64_t from_ns = MAX(q->times.steady_ns, range->first->created_ns);
     int64_t reached_ns = from_ns;
     int64_t watched_ns = 0;
     for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
@@ -209,7 +209,7 @@ static bool is_seldom_watched(const struct watch_inquiry *q, const struct watche
             reached_ns = end_ns;
         }
     }
-    return 2 * watched_ns < now_ns - from_ns;
+    return watched_ns;
 }
 
 static void describe_loss(const struct watch_inquiry *q, const struct key_watch *watch,
@@ -272,11 +272,14 @@ static struct holding_status status_for(const struct watch_inquiry *q,
                    ? watch
                    : last;
     }
+    const bool needs_most = q->times.steady_ns != 0 && key_span_covers(range->span, q->prefix);
+    const int64_t steady_ns = MAX(q->times.steady_ns, range->first->created_ns);
+    status.watched_ns = needs_most ? time_watched_ns(q, range, steady_ns) : 0;
     if (complete_weight >= 2 && q->is_mirror) {
         status.state = is_outdated(q, range, span) ? HOLDING_OUTDATED : HOLDING_HELD;
     } else if (complete_weight >= 2) {
-        const bool needs_most = q->times.steady_ns != 0 && key_span_covers(range->span, q->prefix);
-        status.state = needs_most && is_seldom_watched(q, range) ? HOLDING_SELDOM : HOLDING_HELD;
+        const bool is_seldom = 2 * status.watched_ns < journal_now(q->journal) - steady_ns;
+        status.state = needs_most && is_seldom ? HOLDING_SELDOM : HOLDING_HELD;
         status.lost_ns = status.sound_ns = status.state == HOLDING_SELDOM ? q->times.steady_ns : 0;
     } else if (weight >= 2 && status.skipped_ns != 0) {
         status.state = HOLDING_SKIPPED;

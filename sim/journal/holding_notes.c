@@ -9,6 +9,7 @@
 #include "base/macros.h"
 #include "held_ranges.h"
 #include "journal/journal.h"
+#include "journal/shared_watches.h"
 
 #define PREFIXES_MAX    4   /* of one kind in a line */
 #define CANDIDATES_MAX  256 /* the first keys and ranges of each instance */
@@ -21,6 +22,14 @@ static void remove_at(struct holding_list *line, size_t at)
 {
     line->count--;
     memmove(&line->items[at], &line->items[at + 1], (line->count - at) * sizeof(line->items[0]));
+}
+
+/* Of two suggestions for the same keys, keeps the one that fewer instances have to meet. */
+static void merge_counts(struct holding *holding, const struct holding *other)
+{
+    holding->count = MAX(holding->count, other->count);
+    holding->allows_more |= other->allows_more;
+    holding->is_of_leader = (holding->is_of_leader || other->is_of_leader) && holding->count == 0;
 }
 
 /* Replaces the prefixes of this kind that have the longest directory in common by that directory.
@@ -38,6 +47,9 @@ static void join_closest(struct holding_list *line, enum holding_kind kind, stru
     }
     for (size_t i = line->count; i-- > 0;) {
         if (line->items[i].kind == kind && key_has_prefix(line->items[i].prefix, joined.prefix)) {
+            if (kind != HOLDING_LEASED) {
+                merge_counts(&joined, &line->items[i]);
+            }
             remove_at(line, i);
         }
     }
@@ -50,16 +62,18 @@ void holding_line_add(struct holding_list *line, struct holding holding, struct 
     size_t at = 0;
     size_t of_kind = 1;
     for (size_t i = line->count; i-- > 0;) {
-        const struct holding *other = &line->items[i];
+        struct holding *other = &line->items[i];
         if (other->kind == holding.kind && other->is_joined &&
             key_has_prefix(holding.prefix, other->prefix)) {
+            if (holding.kind != HOLDING_LEASED) {
+                merge_counts(other, &holding);
+            }
             return;
         }
         if (slice_eq(other->prefix, holding.prefix) &&
             (other->kind == HOLDING_LEASED) == (holding.kind == HOLDING_LEASED)) {
             holding.kind = MAX(holding.kind, other->kind);
-            holding.count = MAX(holding.count, other->count);
-            holding.allows_more |= other->allows_more;
+            merge_counts(&holding, other);
             remove_at(line, i);
         }
     }
@@ -312,16 +326,32 @@ static bool is_watched_by_all(const struct survey *s, struct slice prefix)
     return true;
 }
 
+/* Says which instances watch the range. Returns false if that is not clear. */
+static bool find_watchers(const struct survey *s, struct key_span span, struct holding *holding)
+{
+    const struct watchers watchers = watchers_of(s->journal, s->app, span);
+    const bool has_moved = watchers.has_standby && watchers.ever > watchers.usual;
+    if (!has_moved && is_watched_by_all(s, holding->prefix)) {
+        return true;
+    }
+    if (watchers.has_standby && watchers_were_leaders(s->journal, s->app, span)) {
+        holding->is_of_leader = true;
+        return true;
+    }
+    holding->count = watchers.usual;
+    holding->allows_more = true;
+    return has_moved;
+}
+
 static void suggest_watches(const struct survey *s, const struct app_requests *all)
 {
     for (size_t i = 0; i < MIN(all->keys->ranges.count, (size_t)CANDIDATES_MAX); i++) {
         const struct watched_range *range = all->keys->ranges.items[i];
-        const struct slice prefix = stable_part(key_span_prefix(range->span));
-        if (is_standing(s, all, range) && is_watched_by_all(s, prefix)) {
+        struct holding holding = {.prefix = stable_part(key_span_prefix(range->span))};
+        if (is_standing(s, all, range) && find_watchers(s, range->span, &holding)) {
             const bool is_mirror =
                 range->first->events == WATCHES_ALL && instance_has_listed(all->keys, range->span);
-            const struct holding holding = {.kind = is_mirror ? HOLDING_MIRROR : HOLDING_WATCH,
-                                            .prefix = prefix};
+            holding.kind = is_mirror ? HOLDING_MIRROR : HOLDING_WATCH;
             holding_line_add(&s->note->line, holding, s->journal->mem);
         }
     }
@@ -369,25 +399,35 @@ static void weaken_partial_mirrors(const struct survey *s)
     s->note->line = line;
 }
 
+/* Returns the status for this instance, or for all of them if they share it. */
+static struct holding_status status_of(const struct survey *s, const struct holding *holding,
+                                       size_t instance)
+{
+    struct journal *journal = s->journal;
+    const struct key_span span = key_span_of_prefix(holding->prefix, journal->mem);
+    if (holding->kind == HOLDING_LEASED) {
+        return leased_status(journal, holding->count > 0 ? app_instances(s->app) : bit(instance),
+                             holding);
+    }
+    if (holding_is_shared(holding)) {
+        const struct watch_times times = {.since_ns = journal_now(journal) - RECENT_NS};
+        return shared_watch_status(journal, &(struct shared_watch){s->app, *holding, span, times});
+    }
+    return recent_watch_status(journal, instance, holding->kind, span);
+}
+
 /* Names the first instance that lacks it. */
 static void find_loss(const struct survey *s, const struct holding *holding)
 {
     struct journal *journal = s->journal;
-    const struct key_span span = key_span_of_prefix(holding->prefix, journal->mem);
     for (uint64_t rest = s->running; rest != 0; rest &= rest - 1) {
-        const size_t i = (size_t)__builtin_ctzll(rest);
-        const bool is_shared = holding->count > 0;
-        const struct holding_status status =
-            holding->kind == HOLDING_LEASED
-                ? leased_status(journal, is_shared ? app_instances(s->app) : bit(i), holding)
-                : recent_watch_status(journal, i, holding->kind, span);
+        const struct holding_status status = status_of(s, holding, (size_t)__builtin_ctzll(rest));
         if (is_declared(s, holding->kind, status.key)) {
             continue;
         }
         if (status.state == HOLDING_SKIPPED ||
             (status.state == HOLDING_LOST && status.lost_ns + SEC_NS < journal_now(journal))) {
-            const char *who = is_shared ? s->app->name : journal->instances[i].name;
-            text_list_add(&s->note->losses, holding_complaint(journal, who, holding, &status),
+            text_list_add(&s->note->losses, holding_complaint(journal, s->app, holding, &status),
                           journal->mem);
             return;
         }

@@ -22,10 +22,33 @@ const char *holding_short_key(struct journal *journal, struct slice key)
     return key.len > 0 ? holding_key_text(key, journal->mem) : "\"\"";
 }
 
-const char *holding_complaint(struct journal *journal, const char *who,
+/* For a wrong number of leased keys, or of instances that watch. */
+static const char *complaint_of_count(struct journal *journal, const struct app_spec *app,
+                                      const struct holding *holding,
+                                      const struct holding_status *status)
+{
+    const bool is_leased = holding->kind == HOLDING_LEASED;
+    return text_printf(journal->mem, "%s has %llu %s%s %s %s instead of %s%llu", app->name,
+                       (unsigned long long)status->count, is_leased ? "leased key" : "instance",
+                       text_plural(status->count), is_leased ? "under" : "with a watch of",
+                       holding_short_key(journal, holding->prefix),
+                       holding->allows_more ? "at least " : "", (unsigned long long)holding->count);
+}
+
+const char *holding_complaint(struct journal *journal, const struct app_spec *app,
                               const struct holding *holding, const struct holding_status *status)
 {
     const char *prefix = holding_short_key(journal, holding->prefix);
+    const char *who = text_printf(journal->mem, "%s%s", holding->is_of_leader ? "the leader " : "",
+                                  journal->instances[status->instance].name);
+    if (status->state == HOLDING_NO_LEADER) {
+        return text_printf(journal->mem, "%s has had no leader to watch %s since %s", app->name,
+                           prefix, time_text(journal, status->lost_ns));
+    }
+    if (holding->count > 0 &&
+        (status->state == HOLDING_LOST || status->state == HOLDING_TOO_MANY)) {
+        return complaint_of_count(journal, app, holding, status);
+    }
     if (status->state == HOLDING_SKIPPED) {
         return text_printf(journal->mem,
                            "%s has skipped revisions of %s: it knew them up to %lld, watched from "
@@ -47,12 +70,6 @@ const char *holding_complaint(struct journal *journal, const char *who,
         return text_printf(journal->mem, "%s has had no watch of %s since %s%s", who,
                            holding_short_key(journal, status->key),
                            time_text(journal, status->lost_ns), more);
-    }
-    if (holding->count > 0) {
-        return text_printf(journal->mem, "%s has %llu leased key%s under %s instead of %s%llu", who,
-                           (unsigned long long)status->count, text_plural(status->count), prefix,
-                           holding->allows_more ? "at least " : "",
-                           (unsigned long long)holding->count);
     }
     return status->why != NULL
                ? text_printf(journal->mem, "%s has had no leased key under %s since %s", who,
@@ -130,19 +147,38 @@ static void add_faults(struct journal *journal, const struct holding_status *sta
     }
 }
 
-const char *holding_cause(struct journal *journal, const struct holding_status *status)
+static const char *cause_without_loss(const struct holding *holding,
+                                      const struct holding_status *status)
+{
+    if (status->state == HOLDING_SKIPPED) {
+        return "that was its first watch";
+    }
+    if (holding->kind == HOLDING_LEASED) {
+        return "its calls show no loss; a restore or another client may have removed a key";
+    }
+    return holding->is_of_leader
+               ? "it began to lead then, and unlike an earlier leader never watched it"
+               : "the other instances have never watched it";
+}
+
+const char *holding_cause(struct journal *journal, const struct holding *holding,
+                          const struct holding_status *status)
 {
     struct buf text = {.mem = journal->mem};
     if (status->state == HOLDING_TOO_MANY) {
-        return "each of them has a lease of a running instance";
+        return holding->kind == HOLDING_LEASED ? "each of them has a lease of a running instance"
+                                               : "a member holds a watch of each of them";
+    }
+    if (status->state == HOLDING_NO_LEADER) {
+        buf_printf(&text, "%s stopped leading then", journal->instances[status->instance].name);
+        add_faults(journal, status, &text);
+        return buf_cstr(&text);
     }
     if (status->state == HOLDING_SELDOM) {
         return "each watch starts from \"now\", so it misses the events of the pause before it";
     }
     if (status->why == NULL) {
-        return status->state == HOLDING_SKIPPED
-                   ? "that was its first watch"
-                   : "its calls show no loss; a restore or another client may have removed a key";
+        return cause_without_loss(holding, status);
     }
     buf_printf(&text, "%s lost ", journal->instances[status->instance].name);
     if (status->member != NULL) {

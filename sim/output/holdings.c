@@ -62,13 +62,14 @@ static void json_checks(const struct journal *journal, struct json *j)
         [HOLDING_PARTIAL] = "partial",         [HOLDING_LOST] = "lost",
         [HOLDING_SELDOM] = "seldom",           [HOLDING_OUTDATED] = "outdated",
         [HOLDING_SKIPPED] = "skipped",         [HOLDING_TOO_MANY] = "too-many",
-        [HOLDING_UNCONFIRMED] = "unconfirmed", [HOLDING_HELD] = "held"};
+        [HOLDING_UNCONFIRMED] = "unconfirmed", [HOLDING_HELD] = "held",
+        [HOLDING_NO_LEADER] = "no-leader"};
     json_key_array(j, "holds");
     ARRAY_EACH (item, journal->holding_checks) {
         const struct holding_check *check = *item;
         json_object(j);
         json_key_cstr(j, "application", check->app->name);
-        if (check->holding.count == 0) {
+        if (!holding_is_shared(&check->holding)) {
             json_key_cstr(j, "instance",
                           journal->instances[__builtin_ctzll(check->instances)].name);
         }

@@ -33,7 +33,7 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
                             struct position *first, struct buf *out)
 {
     struct position at = {0};
-    size_t count = holdings_without_owner(commands, s, &at, out);
+    size_t count = holdings_check_options(commands, s, &at, out);
     if (s->pod_domain != NULL && !members_are_pods(&commands->member)) {
         buf_printf(out,
                    "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND, "

@@ -284,6 +284,7 @@ static void read_app(struct parser *p, const struct tree *key, const struct tree
     if (app.tool != APP_NO_TOOL && app.holds.count > 0) {
         diagnostic_add(p->m, tree_get(t, "holds")->at, "`holds` is not for a `tool`; use --app");
     }
+    holdings_check_key(p, &app, tree_get(t, "holds"));
     tool_check(p, &app, t);
     app.running = app.running < app.count ? app.running : app.count;
     if (p->s->instance_count + app.count > SCENARIO_INSTANCES_MAX) {

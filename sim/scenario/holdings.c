@@ -36,9 +36,13 @@ const char *holding_key_text(struct slice key, struct mem *mem)
     return buf_cstr(&text);
 }
 
-/* Reads N or N+. */
+/* Reads N, N+ or `leader`. */
 static bool read_count(struct slice text, struct holding *holding)
 {
+    if (slice_eq_str(text, "leader")) {
+        holding->is_of_leader = true;
+        return true;
+    }
     const bool allows_more = text.len > 0 && text.ptr[text.len - 1] == '+';
     uint64_t count = 0;
     if (slice_to_u64(slice_of(text.ptr, allows_more ? text.len - 1 : text.len), &count) != 0) {
@@ -51,7 +55,35 @@ static bool read_count(struct slice text, struct holding *holding)
 
 static bool has_valid_count(const struct holding *holding)
 {
-    return holding->kind == HOLDING_LEASED && holding->count > 0 && holding->count <= COUNT_MAX;
+    return holding->is_of_leader ? holding->kind != HOLDING_LEASED
+                                 : holding->count > 0 && holding->count <= COUNT_MAX;
+}
+
+static void write_count(const struct holding *holding, struct buf *out)
+{
+    if (holding->is_of_leader) {
+        buf_add_str(out, "leader");
+    } else {
+        buf_printf(out, "%llu%s", (unsigned long long)holding->count,
+                   holding->allows_more ? "+" : "");
+    }
+}
+
+/* Returns why the application cannot hold it, as the end of a sentence; NULL: it can. */
+static const char *obstacle_of(const struct app_spec *app, const struct holding *holding,
+                               struct mem *mem)
+{
+    if (holding->is_of_leader && app->patterns[SIGN_LEADS] == NULL) {
+        return text_printf(mem,
+                           "needs to know which instance of %s leads; give the application "
+                           "`leads`, or write the count 1+ in place of `leader`",
+                           app->name);
+    }
+    if (holding->kind != HOLDING_LEASED && holding->count > app->count) {
+        return text_printf(mem, "counts instances, and %s has only %llu; raise `instances`",
+                           app->name, (unsigned long long)app->count);
+    }
+    return NULL;
 }
 
 /* The option ------------------------------------------------------------------------------------*/
@@ -101,9 +133,9 @@ const char *holding_text(const struct holding *holding, struct mem *mem)
     struct buf text = {.mem = mem};
     buf_printf(&text, "%s=%s", holding_kind_names[holding->kind],
                holding_key_text(holding->prefix, mem));
-    if (holding->count > 0) {
-        buf_printf(&text, "=%llu%s", (unsigned long long)holding->count,
-                   holding->allows_more ? "+" : "");
+    if (holding_is_shared(holding)) {
+        buf_add_str(&text, "=");
+        write_count(holding, &text);
     }
     return buf_cstr(&text);
 }
@@ -139,7 +171,7 @@ const struct app_spec *holdings_owner(const struct scenario *s, struct slice nam
 
 bool holdings_contradict(const struct holding *a, const struct holding *b)
 {
-    return a->count > 0 && b->count > 0 &&
+    return a->kind == b->kind && holding_is_shared(a) && holding_is_shared(b) &&
            (a->count != b->count || a->allows_more != b->allows_more) &&
            slice_eq(a->prefix, b->prefix);
 }
@@ -150,7 +182,7 @@ static void add(struct holding_list *list, struct holding holding, struct mem *m
     for (size_t i = 0; i < list->count; i++) {
         struct holding *other = &list->items[i];
         if (other->kind == holding.kind && slice_eq(other->prefix, holding.prefix) &&
-            (other->count > 0) == (holding.count > 0)) {
+            holding_is_shared(other) == holding_is_shared(&holding)) {
             *other = holding;
             return;
         }
@@ -175,7 +207,26 @@ struct holding_list holdings_of(const struct scenario *s, const struct app_spec 
     return list;
 }
 
-size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
+/* Returns true after an error if the application cannot hold what the option says. */
+static bool refuse_option(const struct scenario *s, const struct app_spec *app, const char *text,
+                          struct buf *out)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct slice name;
+    struct holding holding;
+    const char *obstacle = holding_parse(text, &name, &holding, mem_pool_mem(pool))
+                               ? obstacle_of(app, &holding, mem_pool_mem(pool))
+                               : NULL;
+    const bool is_refused = obstacle != NULL;
+    if (is_refused) {
+        buf_printf(out, "%s:%d:%d: --holds %s %s\n", s->path, app->at.line, app->at.column, text,
+                   obstacle);
+    }
+    mem_pool_free(pool);
+    return is_refused;
+}
+
+size_t holdings_check_options(const struct app_commands *commands, const struct scenario *s,
                               struct position *first, struct buf *out)
 {
     const bool has_apps = s->app_count > scenario_tool_count(s);
@@ -183,7 +234,12 @@ size_t holdings_without_owner(const struct app_commands *commands, const struct 
     ARRAY_EACH (text, commands->holds) {
         struct slice kind;
         const struct slice name = name_of(*text, &kind);
-        if (holdings_owner(s, name) != NULL) {
+        const struct app_spec *owner = holdings_owner(s, name);
+        if (owner != NULL) {
+            if (refuse_option(s, owner, *text, out)) {
+                *first = owner->at;
+                count++;
+            }
             continue;
         }
         const struct position at = has_apps ? s->apps[0].at : (struct position){1, 1};
@@ -217,7 +273,8 @@ static void read_prefix(struct parser *p, struct holding_list *list, struct hold
         holding.prefix = prefix_of(slice_of(t->text, t->len), p->mem);
         ARRAY_EACH (other, *list) {
             if (holdings_contradict(other, &holding)) {
-                diagnostic_add(p->m, t->at, "`leased` has two counts for this prefix; keep one");
+                diagnostic_add(p->m, t->at, "`%s` has two counts for this prefix; keep one",
+                               holding_kind_names[holding.kind]);
             }
         }
         add(list, holding, p->mem);
@@ -231,15 +288,21 @@ static void read_kind(struct parser *p, struct holding_list *list, enum holding_
     for (size_t i = 0; i < (is_list ? t->count : 1); i++) {
         const struct tree *item = is_list ? t->items[i] : t;
         struct holding holding = {.kind = kind};
-        if (item->kind != TREE_MAP || item->count == 0 || kind != HOLDING_LEASED) {
+        if (item->kind != TREE_MAP || item->count == 0) {
             read_prefix(p, list, holding, item);
             continue;
         }
         for (size_t k = 0; k < item->count; k++) {
             const struct tree *count = item->items[k];
+            holding = (struct holding){.kind = kind};
             if (count->kind == TREE_SCALAR && read_count(slice_str(count->text), &holding) &&
                 has_valid_count(&holding)) {
                 read_prefix(p, list, holding, item->keys[k]);
+            } else if (kind != HOLDING_LEASED) {
+                diagnostic_add(p->m, count->at,
+                               "`%s` takes `leader`, or a number of instances from 1; N+ means at "
+                               "least N",
+                               holding_kind_names[kind]);
             } else {
                 diagnostic_add(p->m, count->at,
                                "the number of leased keys is from 1 to %d; N+ means at least N",
@@ -264,12 +327,16 @@ static void read_mirror(struct parser *p, void *into, const struct tree *t)
     read_kind(p, into, HOLDING_MIRROR, t);
 }
 
+#define WATCH_FORM "text | {1..64 | text} | [text | {1..64 | text}]"
+
 static const struct key_rule holds_keys[] = {
     {"leased", read_leased, "text | {1..1000000 | text} | [text | {1..1000000 | text}]",
      "Prefixes under which each running instance has a key with a live lease; {PREFIX: N} gives "
      "the exact number for all instances together, and N+ a minimum"},
-    {"watch", read_watch, "texts", "Prefixes of which a member holds each instance's watch"},
-    {"mirror", read_mirror, "texts",
+    {"watch", read_watch, WATCH_FORM,
+     "Prefixes of which a member holds each instance's watch; {PREFIX: leader} asks it only of the "
+     "leader, {PREFIX: N} of exactly N instances, and N+ of at least N"},
+    {"mirror", read_mirror, WATCH_FORM,
      "Like `watch`; and if a new watch skips revisions, the instance reads the whole range again"},
 };
 
@@ -278,6 +345,16 @@ void holdings_read(struct parser *p, void *into, const struct tree *t)
     (void)MAP_READ(p, t, "`holds`", holds_keys, &((struct app_spec *)into)->holds);
     if (!p->s->settle && !p->s->from.given) {
         diagnostic_add(p->m, t->at, "`holds` needs a recovery phase; remove `settle: none`");
+    }
+}
+
+void holdings_check_key(struct parser *p, const struct app_spec *app, const struct tree *t)
+{
+    ARRAY_EACH (holding, app->holds) {
+        const char *obstacle = obstacle_of(app, holding, p->mem);
+        if (obstacle != NULL) {
+            diagnostic_add(p->m, t->at, "`%s` %s", holding_text(holding, p->mem), obstacle);
+        }
     }
 }
 
@@ -295,11 +372,12 @@ static size_t write_prefixes(const struct holding_list *list, enum holding_kind 
         if (holding->kind != kind) {
             continue;
         }
-        buf_printf(out, "%s%s", text_comma(count++), holding->count > 0 ? "{" : "");
+        buf_printf(out, "%s%s", text_comma(count++), holding_is_shared(holding) ? "{" : "");
         write_text(out, holding_key_text(holding->prefix, out->mem));
-        if (holding->count > 0) {
-            buf_printf(out, ": %llu%s}", (unsigned long long)holding->count,
-                       holding->allows_more ? "+" : "");
+        if (holding_is_shared(holding)) {
+            buf_add_str(out, ": ");
+            write_count(holding, out);
+            buf_add_str(out, "}");
         }
     }
     return count;

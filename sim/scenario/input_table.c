@@ -190,8 +190,10 @@ static const struct run_input rows[] = {
      .is_pair = true,
      .may_begin = begins_anything,
      .help = "what each instance must have after the faults: a `leased` key, a `watch`, or a "
-             "`mirror` that misses no revision. leased=PREFIX=N counts the keys of all instances, "
-             "and NAME.KIND selects one of several applications"},
+             "`mirror` that misses no revision. PREFIX=N counts the leased keys of all instances, "
+             "or the "
+             "instances that watch; PREFIX=leader asks only the leader to watch; and NAME.KIND "
+             "selects one of several applications"},
     {.option = "--start-command",
      .placeholder = "COMMAND",
      .type = RUN_INPUT_POD_LINE,

@@ -3,7 +3,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
-#include "journal/holdings.h"
+#include "journal/shared_watches.h"
 
 #define RUNS_WITHOUT_LOSS 10 /* after which a campaign with random faults has tested too little */
 #define RESTORE_ADVICE \
@@ -11,8 +11,9 @@
 
 static const char *subject_of(const struct journal *journal, const struct holding_check *check)
 {
-    return check->holding.count > 0 ? check->app->name
-                                    : journal->instances[__builtin_ctzll(check->instances)].name;
+    return holding_is_shared(&check->holding)
+               ? check->app->name
+               : journal->instances[__builtin_ctzll(check->instances)].name;
 }
 
 static const char *place_of(struct journal *journal, const struct holding_check *check)
@@ -51,6 +52,12 @@ static const char *advice_for_lacking(struct journal *journal, const struct hold
                            "if a waiter for this lock may be without a key, declare %s=1+",
                            holding_text(&check->holding, journal->mem));
     }
+    if (check->holding.kind != HOLDING_LEASED && !holding_is_shared(&check->holding) &&
+        watchers_of(journal, check->app, check->span).has_standby) {
+        return text_printf(journal->mem, "if a standby needs no watch, declare %s=%s",
+                           holding_text(&check->holding, journal->mem),
+                           check->app->patterns[SIGN_LEADS] != NULL ? "leader" : "1+");
+    }
     return "if it needs longer, raise `settle`";
 }
 
@@ -64,10 +71,9 @@ static void fail_lacking(struct journal *journal, const struct holding_check *ch
         return;
     }
     duration_format(waited, sizeof(waited), check->waited_ns / SEC_NS * SEC_NS);
-    const char *text =
-        text_printf(journal->mem, "%s\n%s",
-                    holding_complaint(journal, subject_of(journal, check), &check->holding, status),
-                    holding_cause(journal, status));
+    const char *text = text_printf(journal->mem, "%s\n%s",
+                                   holding_complaint(journal, check->app, &check->holding, status),
+                                   holding_cause(journal, &check->holding, status));
     const char *why = text_printf(
         journal->mem, "`holds` has %s; it ran for another %s after the faults; %s",
         holding_text(&check->holding, journal->mem), waited, advice_for_lacking(journal, check));
@@ -230,6 +236,7 @@ static void check_one(struct journal *journal, const struct holding_check *check
     case HOLDING_LOST:
     case HOLDING_SELDOM:
     case HOLDING_SKIPPED:
+    case HOLDING_NO_LEADER:
     case HOLDING_TOO_MANY: fail_lacking(journal, check); break;
     case HOLDING_HELD: note_held(journal, check); break;
     }

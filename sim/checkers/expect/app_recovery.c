@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "impl.h"
+#include "journal/holdings.h"
 #include "systems/checker.h"
 
 static const char *state_of(struct journal *journal, const struct app_recovery *r)
@@ -62,6 +63,15 @@ static void check_instance(struct journal *journal, const struct app_spec *app,
     }
     if (r->state == APP_RECOVERED && r->has_won_lock) {
         rule_exempted(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_LOCK_WON);
+    } else if (r->state == APP_RECOVERED && r->handed_over != NULL) {
+        const char *text = text_printf(
+            journal->mem,
+            "an instance of %s lost its watch of %s, and a standby watches instead; `holds` can "
+            "declare that, with `leader` or a count",
+            app->name, holding_short_key(journal, r->handed_over->span.begin));
+        rule_exempted_as(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_WATCH_HANDED_OVER, text, 1);
+    } else if (r->state == APP_RECOVERED && r->has_shared_watch) {
+        rule_exempted(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_WATCH_SHARED);
     } else if (r->state == APP_RECOVERED) {
         rule_held(journal, RULE_APPLICATION_RECOVERED);
     } else if (!r->is_final) {

@@ -10,6 +10,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/holdings.h"
+#include "journal/shared_watches.h"
 #include "pb/rpc.pb-c.h"
 #include "phases/request.h"
 #include "timeline/instances.h"
@@ -44,13 +45,13 @@ static void add_checks(struct timeline *t, const struct app_spec *app,
 {
     const bool is_read = journal_can(t->journal, HAS_VIRTUAL_TIME) && t->member_count > 0 &&
                          (t->journal->system->lacks & NEEDS_ETCD_API) == 0;
-    for (size_t i = 0; i < app->count && (i == 0 || holding->count == 0); i++) {
+    for (size_t i = 0; i < app->count && (i == 0 || !holding_is_shared(holding)); i++) {
         struct holding_check *check = mem_alloc(t->mem, sizeof(*check));
         *check = (struct holding_check){
             .app = app,
             .holding = *holding,
             .span = key_span_of_prefix(holding->prefix, t->mem),
-            .instances = holding->count > 0 ? app_instances(app) : bit(app->first + i),
+            .instances = holding_is_shared(holding) ? app_instances(app) : bit(app->first + i),
             .status.state = is_read ? HOLDING_NO_CLUSTER : HOLDING_UNREAD};
         *PUSH(t, t->journal->holding_checks) = check;
     }
@@ -138,8 +139,14 @@ static Etcdserverpb__RangeResponse *read_prefix(const struct waiting *w, struct 
 static struct holding_status
 status_of_watch(const struct waiting *w, const struct holding_check *check, enum holding_kind kind)
 {
+    const struct watch_times times = {w->since_ns, w->steady_ns};
+    if (holding_is_shared(&check->holding)) {
+        struct shared_watch shared = {check->app, check->holding, check->span, times};
+        shared.holding.kind = kind;
+        return shared_watch_status(w->journal, &shared);
+    }
     return watch_status(w->journal, (size_t)__builtin_ctzll(check->instances), kind, check->span,
-                        (struct watch_times){w->since_ns, w->steady_ns});
+                        times);
 }
 
 /* The compaction of the final outage is what tells an outdated mirror to read again. */
@@ -305,7 +312,9 @@ static bool await_expiries(const struct waiting *w)
         has_keys = false;
         ARRAY_EACH (item, w->journal->holding_checks) {
             struct holding_check *check = *item;
-            check->outlasted_outage = check->app->has_final_outage && check->status.count > 0;
+            check->outlasted_outage = check->app->has_final_outage &&
+                                      check->holding.kind == HOLDING_LEASED &&
+                                      check->status.count > 0;
             has_keys |= check->outlasted_outage;
         }
         waited_ns = journal_now(w->journal) - began_ns;

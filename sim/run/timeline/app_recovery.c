@@ -27,7 +27,12 @@ static void look_at(struct timeline *t, struct instance *instance)
 {
     struct instance_view *view = instance->process.view;
     struct task *task = instance->process.task;
-    task_report_broken_connections(task);
+    for (size_t i = 0; i < instance->app->count; i++) { /* another one may have its watch now */
+        const struct instance *other = &t->instances[instance->app->first + i];
+        if (other == instance || instance_runs(other)) {
+            task_report_broken_connections(other->process.task);
+        }
+    }
     view->connected = task->connections > 0;
     view->recovery = app_recovery_of(t->journal, view);
     bool may_use_proxy = !view->connected && task->reached_other_host;

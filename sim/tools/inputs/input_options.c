@@ -99,7 +99,9 @@ static int check_holding(const struct app_commands *apps, const char *text, stru
     }
     if (!holding_parse(text, &name, &holding, mem)) {
         return option_refuse(
-            "--holds", "leased=PREFIX[=COUNT[+]] (1 to 1000000), watch=PREFIX or mirror=PREFIX",
+            "--holds",
+            "leased=PREFIX, watch=PREFIX or mirror=PREFIX, perhaps followed by =N or =N+ (1 to "
+            "1000000), or for the last two by =leader",
             text, messages);
     }
     for (size_t i = 0; i < apps->holds.count; i++) {

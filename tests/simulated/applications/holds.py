@@ -219,7 +219,7 @@ class Messages(Case):
 
 class Inputs(Case):
     def test_an_option_that_would_check_nothing_is_refused(self):
-        for value in "lease=/a/", "watch", "watch=/a/=2", "leased=/a/=0":
+        for value in "lease=/a/", "watch", "watch=/a/=0", "leased=/a/=0":
             self.assertIn("mirror=PREFIX", self.said("run", "service", "--app", "service=true", "--holds", value, code=2))
         for verb in ["run"], ["campaign", "--seeds", "1..1"]:
             self.assertIn("keeps running", self.said(*verb, "test-suite", "--holds", "watch=/a/", "--", "true", code=2))

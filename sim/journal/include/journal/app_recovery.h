@@ -9,6 +9,7 @@
 
 struct instance_view;
 struct journal;
+struct watched_range;
 
 enum app_recovery_state {
     APP_NOT_CUT_OFF,
@@ -21,6 +22,9 @@ enum app_recovery_state {
 struct app_recovery {
     enum app_recovery_state state;
     bool has_won_lock; /* for which a watch that it has lost was waiting */
+    /* Of the ranges whose watch it has lost, one that other instances watch instead; or NULL. */
+    const struct watched_range *handed_over;
+    bool has_shared_watch; /* it has lost a watch of which `holds` says who needs it */
     /* The other fields belong to the last two states. */
     int64_t since_ns;   /* when it was cut off */
     const char *what;   /* the request or watch by which that showed; NULL: a step has hit it */

@@ -17,7 +17,8 @@ enum holding_state {
     HOLDING_SELDOM,      /* watches come and go, and miss most of the time */
     HOLDING_SKIPPED,     /* the watch is there, but has skipped revisions */
     HOLDING_OUTDATED,    /* the watch is there, but the range was not read since writes were lost */
-    HOLDING_TOO_MANY,    /* leased keys */
+    HOLDING_TOO_MANY,    /* leased keys, or instances that watch */
+    HOLDING_NO_LEADER,   /* an instance has led, but none does now */
     HOLDING_UNCONFIRMED, /* the key is there, but its lease may be about to expire */
     HOLDING_HELD
 };
@@ -32,8 +33,9 @@ struct holding_exemptions {
 struct holding_status {
     enum holding_state state;
     bool was_ever_lost;
-    uint64_t count; /* of leased keys */
-    int64_t ttl_ns; /* the longest of their leases */
+    uint64_t count;     /* of leased keys, or of the instances that watch */
+    int64_t ttl_ns;     /* the longest of their leases */
+    int64_t watched_ns; /* since watch_times.steady_ns, for a `watch` of the whole prefix */
     struct holding_exemptions exempted;
     /* The other fields describe the last loss. */
     size_t instance;
@@ -51,7 +53,7 @@ struct holding_status {
     int64_t start_revision;
 };
 
-/* One prefix of one instance, or with a count, of all instances of an application. */
+/* One prefix of one instance, or if it is shared, of all instances of an application. */
 struct holding_check {
     const struct app_spec *app;
     struct holding holding;
@@ -93,11 +95,12 @@ void leased_check_update(const struct journal *journal, struct holding_check *ch
 /* holding_text.c: for the states that are failures. */
 /* Returns the beginning of a key, for a message. */
 const char *holding_short_key(struct journal *journal, struct slice key);
-/* Returns what is wrong and since when, as a sentence about `who`. */
-const char *holding_complaint(struct journal *journal, const char *who,
+/* Returns what is wrong and since when, as a sentence about the instance or the application. */
+const char *holding_complaint(struct journal *journal, const struct app_spec *app,
                               const struct holding *holding, const struct holding_status *status);
 /* Returns how it was lost, and during which faults. */
-const char *holding_cause(struct journal *journal, const struct holding_status *status);
+const char *holding_cause(struct journal *journal, const struct holding *holding,
+                          const struct holding_status *status);
 
 /* holding_notes.c -------------------------------------------------------------------------------*/
 

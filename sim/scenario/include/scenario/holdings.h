@@ -21,12 +21,26 @@ extern const char *const holding_kind_names[HOLDING_KINDS];
 struct holding {
     enum holding_kind kind;
     struct slice prefix;
-    uint64_t count;   /* of the leased keys of all instances together; 0: each instance has one */
-    bool allows_more; /* the count is a minimum */
-    bool is_joined;   /* in a suggestion: it stands for many longer prefixes */
+    /* of the leased keys of all instances together, or of the instances that watch; 0: none */
+    uint64_t count;
+    bool allows_more;  /* the count is a minimum */
+    bool is_of_leader; /* only an instance that leads needs the watch */
+    bool is_joined;    /* in a suggestion: it stands for many longer prefixes */
 };
 
-/* Reads a value of --holds, [NAME.]KIND=PREFIX[=COUNT]. Returns false if it is malformed. */
+/* False if each instance has to hold it by itself. */
+static inline bool holding_is_shared(const struct holding *holding)
+{
+    return holding->count > 0 || holding->is_of_leader;
+}
+
+static inline bool holding_is_shared_watch(const struct holding *holding)
+{
+    return holding->kind != HOLDING_LEASED && holding_is_shared(holding);
+}
+
+/* Reads a value of --holds, [NAME.]KIND=PREFIX[=COUNT], where COUNT is N, N+ or `leader`. Returns
+ * false if it is malformed. */
 bool holding_parse(const char *text, struct slice *name, struct holding *holding, struct mem *mem);
 /* Returns KIND=PREFIX[=COUNT], as holding_parse reads it. */
 const char *holding_text(const struct holding *holding, struct mem *mem);
@@ -42,11 +56,11 @@ const struct app_spec *holdings_owner(const struct scenario *s, struct slice nam
 /* Returns what the scenario and the options together declare for an application. */
 struct holding_list holdings_of(const struct scenario *s, const struct app_spec *app,
                                 const struct app_commands *commands, struct mem *mem);
-/* Appends an error for each --holds that would check nothing in the scenario, and returns their
- * number. If there is one, sets `first` to its position. */
-size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
+/* Appends an error for each --holds that does not fit the scenario's applications, and returns
+ * their number. If there is one, sets `first` to its position. */
+size_t holdings_check_options(const struct app_commands *commands, const struct scenario *s,
                               struct position *first, struct buf *out);
-/* True if they give different counts for one prefix. */
+/* True if they give different counts for one kind and prefix. */
 bool holdings_contradict(const struct holding *a, const struct holding *b);
 
 #endif

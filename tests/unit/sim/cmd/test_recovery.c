@@ -342,6 +342,41 @@ static void test_a_waiter_that_has_won_its_lock_needs_no_watch(void **state)
     BEYOND(EXEMPTION_LOCK_WON);
 }
 
+/* w.1 watches until n1 crashes, and goes on with calls. w.2 runs $1, and watches from then on. */
+#define HANDS_OVER                                                                     \
+    "if [ $QUORATE_INSTANCE = 1 ]; then echo leading; " WATCH_ONCE "; echo $2; " POLLS \
+    "; fi\n" GET "; sleep $1; echo leading; while :; do " WATCH_ONCE "; sleep 1; done"
+
+static void test_a_standby_may_take_a_lost_watch_over(void **state)
+{
+    (void)state;
+    write_file("w.sh", HANDS_OVER);
+    write_scenario("instances: 2", CRASH, "");
+    pass_with("bash w.sh 8", EXEMPTION_WATCH_HANDED_OVER);
+    EXEMPTED(EXEMPTION_WATCH_HANDED_OVER);
+    assert_int_equal(run("run t.yaml --app w='bash w.sh 3'"), 6); /* both have had the watch */
+    write_scenario("instances: 2", "{at: 500ms, crash: n3, for: 1s}, " CRASH, "");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh 1'"), 6); /* w.2 was no standby */
+    write_scenario("instances: 2, leads: ^leading, yields: ^following", CRASH, "");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh 8 following'"), 0);
+    assert_int_equal(run("run t.yaml --app w='bash w.sh 8'"), 6); /* w.1 still leads */
+    assert_says(NOT_SERVED);
+    BEYOND(EXEMPTION_WATCH_HANDED_OVER);
+}
+
+static void test_holds_decides_which_instances_need_a_watch(void **state)
+{
+    (void)state;
+    write_file("w.sh", HANDS_OVER);
+    write_scenario("instances: 2, holds: {watch: {a: 1}}", CRASH, "");
+    pass_with("bash w.sh 0", EXEMPTION_WATCH_SHARED);
+    EXEMPTED(EXEMPTION_WATCH_SHARED);
+    write_scenario("instances: 2, holds: {watch: {b: 1}}", CRASH, "");
+    assert_int_equal(run("run t.yaml --json --app w='bash w.sh 0'"), 6);
+    assert_says("w.1 was not seen to recover");
+    BEYOND(EXEMPTION_WATCH_SHARED);
+}
+
 static void test_only_a_recording_without_faults_need_not_meet_one(void **state)
 {
     (void)state;
@@ -462,6 +497,8 @@ int main(void)
         cmocka_unit_test(test_a_mirror_is_stale_after_a_restore_until_it_reads_again),
         cmocka_unit_test(test_a_restart_has_to_keep_the_number_of_watched_parts),
         cmocka_unit_test(test_a_waiter_that_has_won_its_lock_needs_no_watch),
+        cmocka_unit_test(test_a_standby_may_take_a_lost_watch_over),
+        cmocka_unit_test(test_holds_decides_which_instances_need_a_watch),
         cmocka_unit_test(test_only_a_recording_without_faults_need_not_meet_one),
         cmocka_unit_test(test_a_suite_that_skips_its_tests_is_undecided),
         cmocka_unit_test(test_an_application_does_not_make_up_for_a_suite_that_skips_its_tests),

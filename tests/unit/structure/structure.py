@@ -135,20 +135,25 @@ LAYERS = ("rules", "workloads", "scenario", "output/outfile", "platform", "manif
 
 
 def check_layers(root):
-    sim = pathlib.Path(root, "sim")
+    """The directories of core are below those of sim, in the order in which core/CMakeLists.txt adds them."""
+    top = pathlib.Path(root)
+    texts = {file.parent.relative_to(top).as_posix(): file.read_text(encoding="utf-8")
+             for floor in ("core", "sim") for file in sorted((top / floor).rglob("CMakeLists.txt"))}
+    layers = [f"core/{name}" for name in re.findall(r"add_subdirectory\((\w+)\)", texts.get("core", ""))]
+    layers += [f"sim/{name}" for name in LAYERS]
     modules = {}
-    for file in sorted(sim.rglob("CMakeLists.txt")):
-        folder = file.parent.relative_to(sim).as_posix()
-        layer = max((name for name in LAYERS if f"{folder}/".startswith(f"{name}/")), key=len, default=None)
-        for name, words in re.findall(r"quorate_module\((\w+)([^)]*)\)", file.read_text(encoding="utf-8")):
+    for folder, text in texts.items():
+        layer = max((name for name in layers if f"{folder}/".startswith(f"{name}/")), key=len, default=None)
+        for name in re.findall(r"quorate_module\((\w+)", text):
             if layer is None:
-                yield f"sim/{folder} is missing from LAYERS in structure.py"
+                yield f"{folder} is missing from LAYERS in structure.py"
             else:
-                modules[name] = (folder, LAYERS.index(layer), words.split())
-    for folder, level, words in modules.values():
-        for word in words:
-            if word in modules and modules[word][1] > level:
-                yield f"sim/{folder} uses sim/{modules[word][0]}, which is above it"
+                modules[name] = (folder, layers.index(layer))
+    for text in texts.values():
+        for name, words in re.findall(r"(?:quorate_module|target_link_libraries)\((\w+)([^)]*)\)", text):
+            for word in words.split():
+                if name in modules and word in modules and modules[word][1] > modules[name][1]:
+                    yield f"{modules[name][0]} uses {modules[word][0]}, which is above it"
 
 
 def check_lint(root):
@@ -351,13 +356,15 @@ def check_self(cc):
             pathlib.Path(folder, "sim", module, "x.c").write_text(PLANTED_SYSTEM_NAMES, encoding="utf-8")
         for module, words in ("journal", "DEPS checkers"), ("checkers", "DEPS journal"):
             pathlib.Path(folder, "sim", module, "CMakeLists.txt").write_text(f"quorate_module({module} {words})")
+        pathlib.Path(folder, "core/CMakeLists.txt").write_text("add_subdirectory(planted)")
+        pathlib.Path(folder, "core/planted/CMakeLists.txt").write_text("quorate_module(x)\ntarget_link_libraries(x journal)")
         os.makedirs(f"{folder}/{STUB}/arm64")
         for name in "code.c", "patch.c", "arm64/processor.c":
             pathlib.Path(folder, STUB, name).write_text(PLANTED_PATCH, encoding="utf-8")
         expected = {"portable": (check_portable(folder), 2 * 3), "code": (check_code(folder), 2 * 2 + 2),
                     "symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
                     "twice": (check_twice([library, f"{folder}/libother.a"]), 2),
-                    "lint": (check_lint(folder), 5), "generic": (check_generic(folder), 7 * len(GENERIC_MODULES)),
+                    "lint": (check_lint(folder), 6), "generic": (check_generic(folder), 7 * len(GENERIC_MODULES)),
                     "uncalled": (check_uncalled(f"{folder}/build", f"{folder}/allowed"), 2)}
         for name, (found, count) in expected.items():
             found = list(found)

@@ -63,7 +63,7 @@ static void run_baseline(struct campaign_command *running, struct campaign *c, s
 /* Without --seeds, only the time limit ends a campaign, so its list is an estimate. */
 static int list_runs(const struct campaign_command *running, struct campaign *c, struct buf *line)
 {
-    const bool is_estimate = !running->line.seeds_given && running->line.options.time_ns > 0;
+    const bool is_estimate = !running->line.seeds_given && running->line.options.is_weighted;
     const int64_t run_ns = is_estimate ? campaign_typical_run_ns(c) : 0;
     if (is_estimate) {
         cmd_say(stderr,
@@ -77,6 +77,29 @@ static int list_runs(const struct campaign_command *running, struct campaign *c,
         }
     }
     return campaign_unfinished(c) ? EXIT_UNFINISHED : EXIT_PASS;
+}
+
+/* `tables` may be NULL. The long summary would list each of their cases. */
+static void tell_summary(const struct campaign_command *running, const struct campaign *c,
+                         const struct call_tables *tables, struct mem *mem)
+{
+    struct buf out = {.mem = mem};
+    if (running->json) {
+        campaign_json(c, &out);
+        cmd_json(&out);
+    } else {
+        const bool is_short = tables != NULL || isatty(STDOUT_FILENO) == 1;
+        if (tables != NULL) {
+            each_call_text(tables, &out);
+        }
+        if (running->brief || (is_short && !running->verbose)) {
+            campaign_digest(c, &out);
+        } else {
+            campaign_tell(c, running->verbose, &out);
+        }
+        cmd_show(stdout, &out);
+    }
+    (void)fflush(stdout);
 }
 
 static int go(struct campaign_command *running, struct campaign *c, int count, char **paths,
@@ -106,6 +129,9 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     err = err != 0 ? err : campaign_add_included(c, &mistakes);
     int lists = campaign_check_unreached(c, &mistakes);
     err = err != 0 ? err : lists;
+    if (err == 0 && running->each_call.is_given) {
+        err = each_call_check(c, &mistakes);
+    }
     cmd_show(stderr, &mistakes);
     uint32_t used = 0;
     for (size_t i = 0; campaign_scenario(c, i) != NULL; i++) {
@@ -113,6 +139,12 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     }
     app_options_warn(&running->platforms.given.apps,
                      err == 0 && !lacks_failpoints ? used : UINT32_MAX, cmd_messages());
+    struct call_tables *tables = NULL;
+    if (err == 0 && !lacks_failpoints && running->each_call.is_given &&
+        each_call_begin(c, &running->each_call, mem, &tables, &why) != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+        return EXIT_INVALID;
+    }
     if (running->lists) {
         return err == 0 && !lacks_failpoints ? list_runs(running, c, &out) : EXIT_INVALID;
     }
@@ -137,17 +169,10 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     if (running->baseline_name != NULL) {
         run_baseline(running, c, mem);
     }
-    if (running->json) {
-        campaign_json(c, &out);
-        cmd_json(&out);
-    } else if (running->brief || (isatty(STDOUT_FILENO) == 1 && !running->verbose)) {
-        campaign_digest(c, &out);
-        cmd_show(stdout, &out);
-    } else {
-        campaign_tell(c, running->verbose, &out);
-        cmd_show(stdout, &out);
+    if (tables != NULL && each_call_end(tables, &out) != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&out));
     }
-    (void)fflush(stdout);
+    tell_summary(running, c, tables, mem);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
     }
@@ -171,7 +196,8 @@ static int check_options(const struct command *command, const struct campaign_co
         cmd_say(stderr, "quorate: --resume needs the --db of the interrupted campaign\n");
         return ERR_USAGE;
     }
-    if (r->line.options.target == NULL && !r->line.seeds_given && r->line.options.time_ns == 0) {
+    if (r->line.options.target == NULL && !r->line.seeds_given && r->line.options.time_ns == 0 &&
+        !r->each_call.is_given) {
         cmd_say(stderr, "quorate: `campaign` needs --seeds A..B, or --time\n");
         command_usage(command, stderr);
         return ERR_USAGE;
@@ -212,7 +238,22 @@ static const struct option options[] = {
      .value = "A..B",
      .take = campaign_take_seeds,
      .text = "run every scenario with each of these seeds. The default is as many seeds as fit "
-             "into --time, or on other platforms than sim, seed 1"},
+             "into --time, or with --each-call and on other platforms than sim, seed 1"},
+    {.name = "--each-call",
+     .at = offsetof(struct campaign_command, each_call.is_given),
+     .text = "replace the random faults with a table: list the distinct calls of the applications, "
+             "and run each fault at each of them"},
+    {.name = "--max-calls",
+     .value = "N",
+     .max = EACH_CALL_CALLS_MAX,
+     .at = offsetof(struct campaign_command, each_call.calls_max),
+     .text = "test at most this many calls with --each-call, and accept that further ones are left "
+             "out (default: 40, and further ones make the campaign undecided)"},
+    {.name = "--table-dir",
+     .value = "DIR",
+     .at = offsetof(struct campaign_command, each_call.dir),
+     .text =
+         "the directory for the cases and the page of --each-call (default: " EACH_CALL_DIR ")"},
     PLATFORM_OPTIONS(struct campaign_command, platforms),
     {.name = "--baseline",
      .value = "PLATFORM",
@@ -310,6 +351,7 @@ const struct command command_campaign = {
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
                 "quorate campaign ordinary --on sim:etcd --config-file etcd.yml --seeds 1..200\n"
+                "quorate campaign service --each-call --app service=./app --holds watch=/jobs/\n"
                 "quorate campaign raft --on sim:etcd=bin/etcd --time 2m\n"
                 "quorate campaign hunt --on sim:etcd=bin/etcd --time 20m",
     .run = run};

@@ -129,22 +129,6 @@ void holding_note_json(const struct holding_note *note, struct mem *mem, struct 
 
 /* Prefixes --------------------------------------------------------------------------------------*/
 
-/* True for `7`, `node2` or `694d8a`, but not for `v1` or `k8s`. */
-static bool looks_like_id(struct slice word)
-{
-    size_t digits = 0;
-    size_t hex_digits = 0;
-    for (size_t i = 0; i < word.len; i++) {
-        digits += isdigit(word.ptr[i]) != 0;
-        hex_digits += isxdigit(word.ptr[i]) != 0;
-    }
-    if (word.len == 0 || (word.len == 2 && word.ptr[0] == 'v')) {
-        return false;
-    }
-    return digits > 1 || isdigit(word.ptr[word.len - 1]) ||
-           (hex_digits == word.len && word.len >= 6);
-}
-
 static struct slice stable_part(struct slice key)
 {
     key.len = MIN(key.len, (size_t)SUGGESTED_BYTES);
@@ -152,7 +136,7 @@ static struct slice stable_part(struct slice key)
         while (end < key.len && isalnum(key.ptr[end])) {
             end++;
         }
-        if (looks_like_id(slice_of(key.ptr + start, end - start))) {
+        if (key_word_looks_like_id(slice_of(key.ptr + start, end - start))) {
             /* A first word is a name rather than an ID, so only its number may vary. */
             const bool is_first = start <= 1;
             while (is_first && start < end && !isdigit(key.ptr[start])) {

@@ -1,5 +1,8 @@
 /* The histories of applications, and the fingerprints of their failures. */
+#include "base/duration.h"
+#include "base/each.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "journal/journal.h"
 
 #define WORDS_BYTES 60
@@ -40,4 +43,22 @@ bool run_fingerprint_refines(const char *fingerprint, struct slice earlier)
             slice_starts_with(now, "application/exit/")) &&
            slice_eq(earlier,
                     slice_of(fingerprint, (size_t)(strrchr(fingerprint, '/') - fingerprint)));
+}
+
+int64_t instance_start_end_ns(const struct journal *journal, size_t instance, int64_t since_ns)
+{
+    int64_t end_ns = INT64_MAX;
+    ARRAY_EACH (request, journal->instances[instance].requests.list) {
+        if (request->method != APP_CONNECT && request->sent_ns >= since_ns) {
+            end_ns = request->sent_ns + 2 * SEC_NS;
+            break;
+        }
+    }
+    ARRAY_EACH (event, journal->instance_events) {
+        const bool is_ready = event->state == INSTANCE_READY || event->state == INSTANCE_LEADING;
+        if (event->instance == instance && event->time_ns >= since_ns && is_ready) {
+            return MAX(end_ns, event->time_ns);
+        }
+    }
+    return INT64_MAX;
 }

@@ -1,5 +1,7 @@
 #include "journal/key_span.h"
 
+#include <ctype.h>
+
 #include "base/hash.h"
 
 static struct slice without_lone_zero(struct slice key)
@@ -90,4 +92,19 @@ struct slice key_directory(struct slice key)
         key.len--;
     }
     return key;
+}
+
+bool key_word_looks_like_id(struct slice word)
+{
+    size_t digits = 0;
+    size_t hex_digits = 0;
+    for (size_t i = 0; i < word.len; i++) {
+        digits += isdigit(word.ptr[i]) != 0;
+        hex_digits += isxdigit(word.ptr[i]) != 0;
+    }
+    if (word.len == 0 || (word.len == 2 && word.ptr[0] == 'v')) {
+        return false;
+    }
+    return digits > 1 || isdigit(word.ptr[word.len - 1]) ||
+           (hex_digits == word.len && word.len >= 6);
 }

@@ -204,6 +204,9 @@ static const struct key_rule app_keys[] = {
     {"exit", read_exit, "comparison | =any",
      "Exit codes that are allowed when an instance exits on its own"},
     {"restart", read_restart, "duration", "Restarts an instance this long after it exits"},
+    {"restart-during-start", IN(struct app_spec, restarts_during_start), "bool",
+     "Restarts an instance that exits with an error after a fault at a call of its start, as a "
+     "supervisor would; default: false"},
     {"env", read_env, "{text}",
      "Environment variables for the application; names must start with APP_"},
 };

@@ -114,6 +114,35 @@ static const char *advice_for_never_held(struct journal *journal, const struct h
            "calls";
 }
 
+/* Without a fault at one of its calls, a mistyped prefix is the likelier cause. */
+static void fail_never_held(struct journal *journal, const struct holding_check *check)
+{
+    const struct call_hit *hit = NULL;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct call_hit *one = &journal->steps[i].call;
+        hit = one->count > 0 && (check->instances & bit(one->instance)) != 0 ? one : hit;
+    }
+    const char *place = place_of(journal, check);
+    if (hit == NULL) {
+        fail_untested(journal, check, "it never held that", advice_for_never_held(journal, check));
+    } else if (!journal_has_failure(journal, rule_at(RULE_APPLICATION_HOLDS), place)) {
+        const char *text = text_printf(
+            journal->mem, "%s has never held `%s`, after a fault at its %s",
+            subject_of(journal, check), holding_text(&check->holding, journal->mem), hit->method);
+        rule_broken(
+            journal, RULE_APPLICATION_HOLDS,
+            (struct breach){
+                .text = text,
+                .why = "if it does not hold that without the fault either, check the prefix",
+                .tail = check->tail != NULL && *check->tail != '\0' ? check->tail : NULL,
+                .place = place,
+                .instance = journal->instances[hit->instance].name,
+                .origin = {.from_ns = hit->time_ns,
+                           .to_ns = hit->time_ns,
+                           .why = "did not get what `holds` declares"}});
+    }
+}
+
 /* Counts the instances for which the same line of `holds` was checked, and those that had lost it.
  */
 struct siblings {
@@ -216,9 +245,7 @@ static void check_one(struct journal *journal, const struct holding_check *check
                           "if a supervisor would start it again, give the application `restart`");
         }
         break;
-    case HOLDING_NEVER_HELD:
-        fail_untested(journal, check, "it never held that", advice_for_never_held(journal, check));
-        break;
+    case HOLDING_NEVER_HELD: fail_never_held(journal, check); break;
     case HOLDING_PARTIAL:
         fail_untested(
             journal, check, "it reads the whole prefix, but has only watched parts of it",

@@ -57,6 +57,11 @@ static bool is_runbook_cases(struct slice text)
     return has(text, "\nrunbook:") && has(text, "\nvary:\n  case:\n    - ");
 }
 
+static bool is_call_cases(struct slice text)
+{
+    return has(text, "--each-call") && has(text, "\nvary:\n  case:\n    no-faults: {");
+}
+
 static bool is_checkup_json(struct slice text)
 {
     return slice_starts_with(text, "{\"server\":") && has(text, "\"answers\":");
@@ -100,6 +105,7 @@ static const struct {
     [OUTFILE_PAGE] = {.title = "a page that Quorate wrote", .matches = is_page},
     [OUTFILE_CALLS_PICTURE] = {.title = "a chart that Quorate wrote", .matches = is_calls_picture},
     [OUTFILE_RUNBOOK_CASES] = {.title = "the cases of a runbook", .matches = is_runbook_cases},
+    [OUTFILE_CALL_CASES] = {.title = "the cases of --each-call", .matches = is_call_cases},
     [OUTFILE_CHECKUP_JSON] = {.title = "the result of a checkup", .matches = is_checkup_json},
     [OUTFILE_CHECKUP_SCENARIO] = {"a scenario of a checkup", is_checkup_scenario,
                                   "scenario: ", "\n"},

@@ -1,20 +1,24 @@
-/* The tables that `quorate runbook` has stored, each with the last run of its cases. */
+/* The tables that `quorate runbook` and --each-call have stored, each with the last run of its
+ * cases. */
 #include "base/xml.h"
 #include "impl.h"
 
 void runbook_tables_write(struct report_file *file, int64_t run, struct buf *out)
 {
     static const char sql[] =
-        "WITH tables AS (SELECT a.rowid AS age, run, path, seed, a.text FROM artifact a "
-        "JOIN run USING (run) WHERE name = 'runbook') "
-        "SELECT text, max(age) FROM tables WHERE ?1 = 0 OR run = (SELECT min(t.run) FROM tables t "
+        "WITH tables AS (SELECT a.rowid AS age, run, path, seed, name, a.text FROM artifact a "
+        "JOIN run USING (run) WHERE name IN ('runbook', 'calls-table')) "
+        "SELECT text, name = 'runbook', max(age) FROM tables "
+        "WHERE ?1 = 0 OR run = (SELECT min(t.run) FROM tables t "
         "JOIN run r USING (path, seed) WHERE r.run = ?1 AND t.run >= ?1) GROUP BY path, seed";
     sqlite3_stmt *query = NULL;
     const bool good = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL) == SQLITE_OK &&
                       sqlite3_bind_int64(query, 1, run) == SQLITE_OK;
     while (good && sqlite3_step(query) == SQLITE_ROW) {
         const char *text = (const char *)sqlite3_column_text(query, 0);
-        buf_add_str(out, "<h2>Commands and faults of the runbook</h2>\n<pre>");
+        buf_printf(out, "<h2>%s</h2>\n<pre>",
+                   sqlite3_column_int(query, 1) != 0 ? "Commands and faults of the runbook"
+                                                     : "Calls and faults");
         xml_escape(out, slice_str(text != NULL ? text : ""));
         buf_add_str(out, "</pre>\n");
     }

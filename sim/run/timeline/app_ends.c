@@ -214,18 +214,22 @@ static bool is_plain_stop(int code)
     return code == 0 || code == SIGNALED + SIGTERM;
 }
 
+/* Go turns a segmentation fault into a panic. */
+bool instance_has_crashed(const struct instance *instance, int code)
+{
+    struct slice panic = buf_slice(&instance->process.panic);
+    return is_crash(code) ||
+           (code == GO_PANIC && panic.len > 0 && last_words_are_a_defect(panic, code));
+}
+
 static bool is_expected(const struct instance *instance, int code)
 {
     const struct app_spec *app = instance->app;
     const struct exit_steps steps = exit_steps_of(instance, code);
     bool any_code = (app->restarts || steps.wait) && !steps.compare;
-    /* Go turns a segmentation fault into a panic. */
-    struct slice panic = buf_slice(&instance->process.panic);
-    bool crashed = is_crash(code) ||
-                   (code == GO_PANIC && panic.len > 0 && last_words_are_a_defect(panic, code));
     return steps.name || (instance->doomed && is_plain_stop(code)) ||
            is_caused_by_stop(&instance->process, code) || names_code(&app->exit, code) ||
-           (any_code && app->exit.op == COMPARE_NONE && !crashed);
+           (any_code && app->exit.op == COMPARE_NONE && !instance_has_crashed(instance, code));
 }
 
 /* Returns the code that is checked after SIGTERM: that of a crash, or else the first that is not

@@ -223,8 +223,11 @@ static void on_ended(struct app_process *process)
     overlaps_note_exit(t, HOST_INSTANCE, (size_t)(instance - t->instances));
     count_start(instance);
     note_state(instance);
-    if ((killed || instance_check_end(instance)) &&
-        (instance->doomed ? instance->starts_again : instance->app->restarts)) {
+    const int64_t retry_ns = supervisor_take_exit(instance);
+    if (retry_ns > 0) {
+        set_timer(instance, &instance->due, retry_ns, on_restart);
+    } else if ((killed || instance_check_end(instance)) &&
+               (instance->doomed ? instance->starts_again : instance->app->restarts)) {
         set_timer(instance, &instance->due, instance->doomed ? 0 : instance->app->restart_ns,
                   on_restart);
     }

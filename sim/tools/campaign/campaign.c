@@ -44,6 +44,10 @@ void campaign_free(struct campaign *c)
     for (size_t i = 0; i < c->parts.count; i++) {
         scenario_free(c->parts.items[i].s);
     }
+    POINTER_EACH (s, c->tabled) {
+        scenario_free(s);
+    }
+    mem_free(c->mem, (void *)c->tabled.items);
     for (size_t i = 0; i < c->goals.count; i++) {
         mem_free(c->mem, c->goals.items[i].name);
     }
@@ -390,6 +394,21 @@ int campaign_go(struct campaign *c, struct buf *why)
 const struct scenario *campaign_scenario(const struct campaign *c, size_t index)
 {
     return index < c->parts.count ? c->parts.items[index].s : NULL;
+}
+
+const struct campaign_options *campaign_options_of(const struct campaign *c)
+{
+    return &c->options;
+}
+
+void campaign_become_table(struct campaign *c, struct campaign_sink *sink)
+{
+    ARRAY_EACH (part, c->parts) {
+        *ARRAY_PUSH(c->mem, c->tabled) = part->s;
+    }
+    c->parts.count = 0;
+    c->first_per_cent = 0;
+    c->options.sink = sink;
 }
 
 void campaign_schedule(struct campaign *c, int64_t time_ns, int64_t longest_ns, bool begins_night)

@@ -357,7 +357,9 @@ static void tell_next(const struct campaign *c, struct buf *out)
                               out);
         buf_add_u8(out, '\n');
     }
-    if (campaign_exit(c) == 0 && !c->options.is_sweep) {
+    if (campaign_exit(c) == 0 && c->tabled.count > 0) {
+        buf_add_str(out, "next:    without --each-call, many --seeds combine random faults\n");
+    } else if (campaign_exit(c) == 0 && !c->options.is_sweep) {
         buf_printf(out, "next:    %s; --verbose shows what the runs covered\n",
                    c->by_time ? "search further with a longer --time"
                               : "search further with more --seeds");
@@ -397,7 +399,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
     if (campaign_exit(c) == 0) {
         tell_app_calls(c, 0, "calls ", out);
     }
-    if (c->result.kinds.count == 0 && c->warnings.count == 0) {
+    if (c->result.kinds.count == 0 && c->warnings.count == 0 && c->tabled.count == 0) {
         tell_outcomes(c, out);
     }
     if (campaign_exit(c) == 0) {

@@ -29,10 +29,20 @@ static void add_shipped(struct campaign *c, const char *path, const char *reason
     buf_fini(&name);
 }
 
+void campaign_add_gap(struct campaign *c, const struct scenario *s, const char *reason)
+{
+    add(c, s->name, s->path, 1, reason, VERDICT_UNDECIDED);
+}
+
+static bool needs_each_scenario(const struct campaign *c)
+{
+    return c->tabled.count > 0 || (c->options.checks_gaps && c->options.test != NULL);
+}
+
 bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const char *refusal,
                          uint64_t line)
 {
-    const bool is_required = c->options.checks_gaps && (c->options.test != NULL || s->needs.given);
+    const bool is_required = needs_each_scenario(c) || (c->options.checks_gaps && s->needs.given);
     if (!is_required || shipped_contains(s->path)) {
         return false;
     }
@@ -93,8 +103,7 @@ static bool awaits_run(const struct campaign *c, const struct part *part)
 
 static bool own_awaits_run(const struct campaign *c, const struct part *part)
 {
-    return c->options.checks_gaps && c->options.test != NULL && awaits_run(c, part) &&
-           !shipped_contains(part->s->path);
+    return needs_each_scenario(c) && awaits_run(c, part) && !shipped_contains(part->s->path);
 }
 
 static bool shipped_awaits_run(const struct campaign *c, const char *path)
@@ -152,7 +161,7 @@ static void check_results(struct campaign *c)
 
 void gaps_check_runs(struct campaign *c)
 {
-    if (c->options.checks_gaps && c->options.test != NULL && c->failing == 0) {
+    if (needs_each_scenario(c) && c->failing == 0) {
         check_results(c);
     }
     if (!c->by_time) {

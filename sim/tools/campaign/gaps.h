@@ -3,7 +3,8 @@
  *
  * A user's scenario with `needs` is a gap if it cannot run, or runs without what it needs. Under
  * `quorate test`, so is every scenario of the user that cannot run, gets no time or has no result,
- * and every shipped file or directory of which nothing runs. */
+ * and every shipped file or directory of which nothing runs. The cases of a table of calls count
+ * like the scenarios of a test. */
 #ifndef CAMPAIGN_GAPS_H
 #define CAMPAIGN_GAPS_H
 

@@ -132,6 +132,14 @@ static void add_line(struct holding_sum *sum, uint64_t seed, const char *line, s
     }
 }
 
+/* Most cases of a table take nothing away, and need not: its outage does. */
+static void take_warning(struct campaign *c, uint64_t seed, const char *text)
+{
+    if (c->tabled.count == 0 || !slice_starts_with(slice_str(text), "no fault took ")) {
+        add_warning(sums_of(c), seed, text);
+    }
+}
+
 void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
 {
     struct holding_sum *sum = NULL;
@@ -144,7 +152,7 @@ void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
         } else if (*buf_cstr(&line) == LINE_ALL_HELD) {
             sums_of(c)->runs_all_held++;
         } else if (*buf_cstr(&line) == LINE_WARNING) {
-            add_warning(sums_of(c), seed, buf_cstr(&line) + 1);
+            take_warning(c, seed, buf_cstr(&line) + 1);
         } else if (sum != NULL) {
             add_line(sum, seed, buf_cstr(&line), c->holdings->mem);
         }

@@ -246,6 +246,7 @@ struct campaign {
     int64_t attempt;      /* see resultdb/attempts.h; 0: none */
     struct responses responses;
     ARRAY(struct part) parts;
+    ARRAY(struct scenario *) tabled; /* see campaign_become_table */
     ARRAY(struct sweep_count) sweeps;
     ARRAY(struct round_slot) round; /* set by campaign_go, as are the next three */
     struct round_slot *first_round; /* the same slots in another order */

@@ -172,6 +172,9 @@ void campaign_json(const struct campaign *c, struct buf *out)
     if (c->baseline != NULL) {
         baseline_json(c, &j);
     }
+    if (c->options.sink != NULL && c->options.sink->add_json != NULL) {
+        c->options.sink->add_json(c->options.sink, &j);
+    }
     if (c->options.rules) {
         rule_sums_json(&c->rules, &j);
     }

@@ -19,6 +19,16 @@ int campaign_command_open(struct campaign_command *c, struct mem *mem, struct me
     c->line.options.known = buf_slice(&c->known.list);
     c->line.options.unreached = buf_slice(&c->unreached);
     c->line.options.sink = &c->meter->sink;
+    if (c->each_call.is_given && c->baseline_name != NULL) {
+        messages_error(messages, "give either --each-call or --baseline");
+        return ERR_USAGE;
+    }
+    if (!c->each_call.is_given && (c->each_call.calls_max != 0 || c->each_call.dir != NULL)) {
+        const char *option = c->each_call.calls_max != 0 ? "--max-calls" : "--table-dir";
+        messages_error(messages, "%s needs --each-call", option);
+        messages_blame(messages, option, 0);
+        return ERR_USAGE;
+    }
     baseline.given.on = c->baseline_name;
     if (baseline.given.on != NULL && platforms_open(&baseline, 1, mem, messages) != 0) {
         return ERR_USAGE;
@@ -39,10 +49,10 @@ int campaign_command_open(struct campaign_command *c, struct mem *mem, struct me
         messages_blame(messages, "--unreached", 0);
         return ERR_USAGE;
     }
-    c->line.options.is_weighted = c->line.options.time_ns > 0;
+    c->line.options.is_weighted = c->line.options.time_ns > 0 && !c->each_call.is_given;
     if (!c->line.seeds_given) {
         c->line.options.seed_first = 1;
-        c->line.options.seed_last = c->line.options.time_ns > 0 ? TIMED_SEEDS : 1;
+        c->line.options.seed_last = c->line.options.is_weighted ? TIMED_SEEDS : 1;
     }
     if (!target_can(c->line.options.target, HAS_VIRTUAL_TIME) && !c->line.jobs_given) {
         c->line.options.jobs = 2 * cpu_count_usable(CLUSTERS_MAX / 2);

@@ -95,6 +95,10 @@ static int open_campaign(struct opening *o)
         options->seed_last = whole->seed_last;
         c->line.seeds_given = true;
     }
+    if (c->each_call.is_given && c->each_call.dir == NULL) {
+        c->each_call.dir =
+            text_printf(o->mem, "%s/" SUITE_CALL_TABLES "/%s", suite->dir, test->entry->name);
+    }
     return campaign_command_open(c, o->mem, test->messages);
 }
 
@@ -361,8 +365,10 @@ void suite_open_test(struct suite *suite, struct suite_test *test)
     /* Later messages have no place in the file. */
     test->messages->prefix = suite->messages->prefix;
     test->messages->show = suite->messages->show;
-    if (!e->is_runbook && (campaign_add_included(test->campaign, &said) != 0 ||
-                           campaign_check_unreached(test->campaign, &said) != 0)) {
+    if (!e->is_runbook &&
+        (campaign_add_included(test->campaign, &said) != 0 ||
+         campaign_check_unreached(test->campaign, &said) != 0 ||
+         (test->command->each_call.is_given && each_call_check(test->campaign, &said) != 0))) {
         add_error(suite, test, e->at, buf_slice(&said));
     }
 }

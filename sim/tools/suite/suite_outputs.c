@@ -29,14 +29,15 @@ static const char *for_caller(const struct suite *suite, const char *path)
     return suite->project != NULL && *path != '/' ? join(suite->project, path, suite->mem) : path;
 }
 
-/* Each runbook has a directory with its cases and its page. */
-static void remove_runbook_files(const struct outdir *dir, struct mem *mem)
+/* Each test with a table has a directory with its cases and its page. */
+static void remove_table_files(const struct outdir *dir, const char *top, enum outfile_format cases,
+                               struct mem *mem)
 {
-    for (const char *const *test = outdir_list(dir, SUITE_RUNBOOKS); *test != NULL; test++) {
-        const char *place = join(SUITE_RUNBOOKS, *test, mem);
+    for (const char *const *test = outdir_list(dir, top); *test != NULL; test++) {
+        const char *place = join(top, *test, mem);
         for (const char *const *name = outdir_list(dir, place); *name != NULL; name++) {
             const char *path = outdir_path(dir, join(place, *name, mem));
-            outfile_remove(path, OUTFILE_RUNBOOK_CASES, mem);
+            outfile_remove(path, cases, mem);
             outfile_remove(path, OUTFILE_PAGE, mem);
         }
         (void)rmdir(outdir_path(dir, place)); /* fails if it has files of the user */
@@ -66,7 +67,8 @@ static int clear_directory(const struct suite *suite)
     }
     err = err == 0 ? outdir_commit(dir) : err;
     if (err == 0) {
-        remove_runbook_files(dir, suite->mem);
+        remove_table_files(dir, SUITE_RUNBOOKS, OUTFILE_RUNBOOK_CASES, suite->mem);
+        remove_table_files(dir, SUITE_CALL_TABLES, OUTFILE_CALL_CASES, suite->mem);
     }
     outdir_close(dir);
     return messages_report(suite->messages, err, &why);

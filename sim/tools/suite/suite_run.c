@@ -50,6 +50,18 @@ static void summarize(const struct campaign_totals *totals, const struct campaig
     }
 }
 
+static void end_tables(struct suite *suite, struct suite_test *test, struct call_tables *tables)
+{
+    struct buf why = {.mem = suite->mem};
+    if (each_call_end(tables, &why) != 0) {
+        messages_error(suite->messages, "%s", buf_cstr(&why));
+        suite->has_output_error = true;
+    }
+    if (suite->verbose || test->verdict != VERDICT_PASS) {
+        each_call_text(tables, &test->details);
+    }
+}
+
 /* Returns false after a signal. */
 static bool run_campaign(struct suite *suite, struct suite_test *test, struct turn *turn)
 {
@@ -60,6 +72,13 @@ static bool run_campaign(struct suite *suite, struct suite_test *test, struct tu
     const int64_t share_ns = MAX(turn->left_ns / (int64_t)turn->tests_left, 1);
     campaign_schedule(c, turn->left_ns > 0 ? MIN(own_ns, share_ns) : own_ns,
                       MIN(own_ns, turn->left_ns), turn->begins_night);
+    struct call_tables *tables = NULL;
+    if (command->each_call.is_given &&
+        each_call_begin(c, &command->each_call, mem_pool_mem(test->pool), &tables, &why) != 0) {
+        buf_add_str(&test->summary, "not run: its cases could not be written");
+        buf_printf(&test->details, "%s\n", buf_cstr(&why));
+        return true;
+    }
     command->meter->begin(command->meter, turn->label);
     const int err = campaign_go(c, &why);
     command->meter->end(command->meter);
@@ -71,6 +90,9 @@ static bool run_campaign(struct suite *suite, struct suite_test *test, struct tu
     test->is_elsewhere =
         totals.runs == 0 && test->verdict == VERDICT_PASS && suite->line.options.shards > 1;
     summarize(&totals, &command->line, &test->summary);
+    if (tables != NULL) {
+        end_tables(suite, test, tables);
+    }
     if (suite->verbose && totals.runs > 0) {
         campaign_tell(c, true, &test->details);
     } else {

@@ -42,6 +42,7 @@ struct instance_view {
     uint64_t starts;
     uint64_t failed_starts; /* that ended at once, with an error that the scenario does not name */
     bool ever_stayed_up;    /* or has exited in another way */
+    uint32_t restarts_during_start;
     bool wrote_assertions;
     bool may_have_lost_assertions; /* a signal ended it after it had opened their file */
     const char *thread_exception;  /* the first that has ended one of its threads; NULL: none */

@@ -317,6 +317,9 @@ void journal_end_op(struct journal *journal, size_t index, enum load_outcome out
 struct journal *journal_new(struct mem *mem, const struct system *system);
 
 /* instances.c */
+/* Returns when the start of the instance's process that began at `since_ns` has ended: 2 s after
+ * its first call, or with its line of `ready` if that is later. INT64_MAX: it has not. */
+int64_t instance_start_end_ns(const struct journal *journal, size_t instance, int64_t since_ns);
 /* Appends the calls that applications have written, as a file for `history check`. */
 void journal_write_app_calls(const struct journal *journal, struct buf *out);
 /* Appends the words of a pattern or message as a part of a fingerprint, such as "in-sync". */

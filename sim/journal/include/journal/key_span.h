@@ -25,5 +25,7 @@ struct slice key_common_prefix(struct slice a, struct slice b);
 bool key_has_prefix(struct slice key, struct slice prefix);
 /* Returns the key up to and including its last slash. */
 struct slice key_directory(struct slice key);
+/* True for `7`, `node2` or `694d8a`, but not for `v1` or `k8s`. */
+bool key_word_looks_like_id(struct slice word);
 
 #endif

@@ -99,6 +99,7 @@ struct app_spec {
     struct compare exit;             /* the codes with which an instance may end by itself */
     bool restarts;                   /* such an instance starts again after restart_ns */
     int64_t restart_ns;
+    bool restarts_during_start;
     struct flag_list env;
     struct pattern_list checks[APP_CHECKS];
     bool checks_recovery; /* false turns the rule application/recovered off */

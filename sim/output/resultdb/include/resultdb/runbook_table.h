@@ -1,4 +1,4 @@
-/* The table of `quorate runbook` in a results file. */
+/* The tables of `quorate runbook` and of --each-call in a results file. */
 #ifndef RESULTDB_RUNBOOK_TABLE_H
 #define RESULTDB_RUNBOOK_TABLE_H
 
@@ -8,6 +8,9 @@
  * Returns 0 or ERR_IO. */
 int resultdb_runbook_table_write(struct resultdb *store, const char *path, uint64_t seed,
                                  struct slice text) MUST_CHECK;
+/* The same for the artifact `calls-table`. */
+int resultdb_call_table_write(struct resultdb *store, const char *path, uint64_t seed,
+                              struct slice text) MUST_CHECK;
 /* Marks a failure as accepted in the newest run of a case. Returns 0 or ERR_IO. */
 int resultdb_runbook_case_accept(struct resultdb *store, const char *scenario, uint64_t seed,
                                  const char *fingerprint) MUST_CHECK;

@@ -95,6 +95,7 @@ struct instance {
     size_t resumed;             /* index in journal.instance_events of the end of that pause */
     bool doomed;                /* a step has ended the process, or has asked it to end */
     bool starts_again;          /* as soon as it has ended */
+    bool is_supervised;         /* `restart-during-start` has started the process */
     struct engine_event due;    /* its restart, or the SIGKILL after a SIGTERM */
     int64_t wall_offset_ns;
     uint64_t finally_left;   /* the patterns of `finally` for which the run waits */
@@ -208,6 +209,8 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
 /* Checks the end of a process that was not killed. Returns true if it is expected. */
 bool instance_check_end(struct instance *instance);
 
+/* True if the process has ended with this code by a defect, rather than with an error. */
+bool instance_has_crashed(const struct instance *instance, int code);
 /* True if `exit` of the instance's application or an `exit` step names this code. */
 bool instance_allows_crash(const struct instance *instance, int code);
 
@@ -248,6 +251,11 @@ bool recoveries_await(struct timeline *t, int64_t waited_ns);
 #define RECOVERY_FURTHER_NS (10 * MIN_NS) /* a longer `settle` replaces it */
 /* True if the instance runs, or is about to be restarted. */
 bool instance_goes_on(const struct instance *instance);
+
+/* app_supervisor.c */
+/* To be called when a process has ended. Returns the time after which `restart-during-start` starts
+ * the instance again; 0: it does not apply. */
+int64_t supervisor_take_exit(struct instance *instance);
 
 /* app_takeover.c */
 /* Decides which applications still have to show a takeover. To be called when the timeline ends. */

@@ -70,6 +70,8 @@ struct campaign_run {
     bool is_forked;           /* from a checkpoint */
 };
 
+struct json;
+
 struct campaign_sink {
     void (*progress)(struct campaign_sink *sink, const struct campaign_progress *progress);
     /* Gets each run when it is counted. May be NULL. */
@@ -81,6 +83,8 @@ struct campaign_sink {
     /* For the cells of a runbook's table: returns until when the case is the same run as all later
      * ones; -1: it shares nothing. May be NULL. */
     int64_t (*shared_ns)(struct campaign_sink *sink, const struct scenario *s);
+    /* Adds keys to the open object of campaign_json. May be NULL. */
+    void (*add_json)(struct campaign_sink *sink, struct json *j);
 };
 
 struct campaign_options {
@@ -170,6 +174,12 @@ int campaign_add_included(struct campaign *c, struct buf *mistakes) MUST_CHECK;
 struct slice campaign_lacking_failpoints(const struct campaign *c);
 /* Returns the scenarios that were added and can run, one for each case; NULL after the last. */
 const struct scenario *campaign_scenario(const struct campaign *c, size_t index);
+const struct campaign_options *campaign_options_of(const struct campaign *c);
+/* Takes all scenarios out, so that the cases of their tables can be added, and replaces the sink.
+ * The scenarios stay valid. The campaign then passes only if each of its cases has a result. */
+void campaign_become_table(struct campaign *c, struct campaign_sink *sink);
+/* Notes that a part of the scenario is not tested, which keeps the campaign from passing. */
+void campaign_add_gap(struct campaign *c, const struct scenario *s, const char *reason);
 /* Appends the scenarios that cannot run on the platform, with the reasons. */
 void campaign_tell_not_run(const struct campaign *c, struct buf *out);
 /* Checks the list of unreached probes. Returns ERR_INVALID and appends messages if a line has no

@@ -4,6 +4,7 @@
 
 #include "campaign/ci_reports.h"
 #include "campaign/progress_meter.h"
+#include "each_call/each_call.h"
 #include "inputs/campaign_options.h"
 #include "inputs/platforms.h"
 #include "messages/messages.h"
@@ -17,6 +18,7 @@ struct campaign_command {
     struct platforms platforms;
     const char *baseline_name; /* NULL: there is no baseline */
     struct campaign *baseline;
+    struct each_call_options each_call;
     bool brief;
     bool lists;
     bool verbose;

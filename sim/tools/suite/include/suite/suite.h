@@ -13,7 +13,8 @@
 #include "suite/suite_file.h"
 
 /* In the directory of the outputs, with a subdirectory for each such test. */
-#define SUITE_RUNBOOKS "runbooks"
+#define SUITE_RUNBOOKS    "runbooks"
+#define SUITE_CALL_TABLES "calls"
 
 struct suite_test {
     const struct suite_entry *entry;

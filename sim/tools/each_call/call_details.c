@@ -1,0 +1,193 @@
+/* Reads what the list of an instance's requests does not say: the content of a Txn, the events of a
+ * watch, and how long the client waits. */
+#include "base/macros.h"
+#include "base/text.h"
+#include "impl.h"
+#include "journal/app_keys.h"
+#include "journal/call_parts.h"
+#include "pb/rpc.pb-c.h"
+#include "scenario/app_call.h"
+
+/* Returns NULL if the call of the request was not recorded. */
+static const struct call *call_of(const struct journal *journal, const struct app_request *request)
+{
+    return request->call != CALL_NONE ? &journal->instance_calls.calls.items[request->call] : NULL;
+}
+
+/* Keys and transactions -------------------------------------------------------------------------*/
+
+struct first_write {
+    struct part_visitor visitor;
+    const char *operation; /* NULL: none was found */
+    struct slice key;
+};
+
+static void visit_write(struct part_visitor *visitor, const ProtobufCMessage *part)
+{
+    struct first_write *found = container_of(visitor, struct first_write, visitor);
+    if (found->operation == NULL && part->descriptor == client_put.request) {
+        found->operation = "put";
+        found->key = pb_slice(((const Etcdserverpb__PutRequest *)(const void *)part)->key);
+    } else if (found->operation == NULL && part->descriptor == client_delete_range.request) {
+        found->operation = "delete";
+        found->key = pb_slice(((const Etcdserverpb__DeleteRangeRequest *)(const void *)part)->key);
+    }
+}
+
+/* A Txn is named by its first write, so that taking a lock differs from releasing it. */
+static void read_txn(const struct call *call, const char *keys, struct call_shape *shape,
+                     struct mem *mem)
+{
+    struct first_write write = {.visitor = {visit_write}};
+    Etcdserverpb__TxnRequest *request = call_request(call, mem);
+    Etcdserverpb__TxnResponse *response = call_response(call, mem);
+    struct buf key = {.mem = mem};
+    message_visit((const void *)request, &write.visitor);
+    shape->operation = write.operation != NULL ? write.operation : "get";
+    call_key_write(&key, write.key);
+    /* A step sees only the first keys of a long Txn. */
+    for (struct slice rest = slice_str(keys); key.len > 0 && rest.len > 0;) {
+        if (slice_eq(slice_cut(&rest, '\n'), buf_slice(&key))) {
+            shape->key = key_pattern(buf_slice(&key), mem);
+        }
+    }
+    shape->has_succeeded &= response == NULL || response->succeeded;
+    buf_fini(&key);
+    pb_free(mem, (void *)request);
+    pb_free(mem, (void *)response);
+}
+
+static bool was_canceled_at_once(const struct app_requests *all, size_t request)
+{
+    ARRAY_EACH (loss, all->losses) {
+        if (loss->kind == APP_WATCH_CANCELED && loss->request == request &&
+            loss->time_ns < all->list.items[request].end_ns + SEC_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct call_shape call_shape_of(const struct journal *journal, const struct app_requests *all,
+                                size_t request, struct mem *mem)
+{
+    const struct app_request *r = &all->list.items[request];
+    struct slice keys = slice_str(r->keys);
+    struct call_shape shape = {.has_succeeded = r->result == APP_SERVED};
+    if (r->method == METHOD_TXN && call_of(journal, r) != NULL) {
+        read_txn(call_of(journal, r), r->keys, &shape, mem);
+    }
+    if (shape.key == NULL && keys.len > 0) {
+        shape.key = key_pattern(slice_cut(&keys, '\n'), mem);
+    }
+    if (r->method == METHOD_WATCH && shape.has_succeeded) {
+        shape.has_succeeded = !was_canceled_at_once(all, request);
+    }
+    return shape;
+}
+
+/* Watches ---------------------------------------------------------------------------------------*/
+
+/* A stream creates its watches in the order of their requests. */
+struct watch_events watch_events_of(const struct journal *journal, const struct app_requests *all,
+                                    size_t request, int64_t from_ns)
+{
+    const struct call_log *log = &journal->instance_calls;
+    const struct app_request *r = &all->list.items[request];
+    const struct call *call = call_of(journal, r);
+    struct watch_events events = {.end_ns = INT64_MAX};
+    size_t creations = 1; /* that are still to come, up to its own */
+    int64_t id = 0;
+    for (size_t i = 0; i < request; i++) {
+        creations += all->list.items[i].call == r->call;
+    }
+    ARRAY_EACH (watch, all->watches) {
+        events.end_ns = watch->request == request ? watch->to_ns : events.end_ns;
+    }
+    for (uint32_t i = call != NULL ? call->first_message : CALL_NONE;
+         i != CALL_NONE && events.count < 2; i = log->messages.items[i].next) {
+        const struct call_message *message = &log->messages.items[i];
+        Etcdserverpb__WatchResponse *response =
+            message->received ? call_message_unpack(log, message, journal->mem) : NULL;
+        if (response != NULL && response->created && creations > 0) {
+            creations--;
+            id = response->watch_id;
+        }
+        if (response != NULL && creations == 0 && response->watch_id == id &&
+            response->n_events > 0 && message->at_ns >= from_ns &&
+            message->at_ns < journal->end_ns) {
+            events.count++;
+            events.last_ns = message->at_ns;
+        }
+        pb_free(journal->mem, (void *)response);
+    }
+    return events;
+}
+
+static const struct watched_range *range_of(const struct app_requests *all, size_t request)
+{
+    for (size_t i = 0; all->keys != NULL && i < all->keys->ranges.count; i++) {
+        const struct watched_range *range = all->keys->ranges.items[i];
+        for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
+            if (all->watches.items[watch->index].request == request) {
+                return range;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* True if the key can be a word of a command as it is. */
+static bool is_plain(struct slice key)
+{
+    for (size_t i = 0; i < key.len; i++) {
+        if (key.ptr[i] <= ' ' || key.ptr[i] > '~' || strchr("\"'\\$", key.ptr[i]) != NULL) {
+            return false;
+        }
+    }
+    return key.len > 0 && key.ptr[0] != '-';
+}
+
+const char *watch_unleased_key(const struct journal *journal, const struct app_requests *all,
+                               size_t request, struct mem *mem)
+{
+    const struct watched_range *range = range_of(all, request);
+    const struct call_log *log = &journal->instance_calls;
+    const char *found = NULL;
+    for (size_t i = 0; range != NULL && found == NULL && i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        Etcdserverpb__RangeResponse *read =
+            method_is_range(call->method) ? call_response(call, mem) : NULL;
+        for (size_t k = 0; read != NULL && k < read->n_kvs && found == NULL; k++) {
+            const struct slice key = pb_slice(read->kvs[k]->key);
+            if (read->kvs[k]->lease == 0 && key_span_has(range->span, key) && is_plain(key)) {
+                found = text_copy_slice(mem, key);
+            }
+        }
+        pb_free(mem, (void *)read);
+    }
+    return found;
+}
+
+/* Patience --------------------------------------------------------------------------------------*/
+
+void patience_measure(struct call_table *table, const struct journal *journal, int64_t from_ns,
+                      int64_t to_ns)
+{
+    for (size_t i = 0; i < journal->s->instance_count; i++) {
+        struct patience *patience = &table->patience[journal->s->instances[i].app];
+        int64_t *of_method_ns = patience->of_method_ns;
+        ARRAY_EACH (r, journal->instances[i].requests.list) {
+            if (r->sent_ns < from_ns || r->sent_ns >= to_ns) {
+                continue;
+            }
+            if (r->end_ns >= to_ns && of_method_ns[r->method] == 0) {
+                of_method_ns[r->method] = INT64_MAX;
+            } else if (r->end_ns < to_ns && r->result == APP_FAILED) {
+                const int64_t earlier_ns = of_method_ns[r->method] % INT64_MAX;
+                of_method_ns[r->method] = MAX(earlier_ns, r->end_ns - r->sent_ns);
+                patience->longest_ns = MAX(patience->longest_ns, r->end_ns - r->sent_ns);
+            }
+        }
+    }
+}

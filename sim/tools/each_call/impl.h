@@ -1,0 +1,210 @@
+/* What the files of sim/tools/each_call share. */
+#ifndef EACH_CALL_IMPL_H
+#define EACH_CALL_IMPL_H
+
+#include "base/duration.h"
+#include "base/each.h"
+#include "base/json.h"
+#include "each_call/each_call.h"
+#include "journal/journal.h"
+
+/* The labels of steps in the file of the cases. */
+#define OUTAGE_LABEL "table-outage"
+#define HEALED_LABEL "table-healed"
+#define FAULT_LABEL  "table-fault"
+
+enum call_stage {
+    STAGE_START,
+    STAGE_STEADY,
+    STAGE_TAKEOVER, /* while the outage cuts off the leader */
+    STAGE_RECOVERY,
+    STAGES
+};
+
+enum call_column {
+    COLUMN_LOSE_REQUEST,
+    COLUMN_SLOW_REQUEST, /* just within the lease */
+    COLUMN_LATE_REQUEST, /* past the lease and the client's patience */
+    COLUMN_LOSE_RESPONSE,
+    COLUMN_SLOW_RESPONSE,
+    COLUMN_LATE_RESPONSE,
+    COLUMN_BREAK_WATCH,
+    COLUMN_COMPACT_WATCH,
+    CALL_COLUMNS
+};
+
+/* The cases without a fault at a call. */
+enum plain_case {
+    PLAIN_NO_FAULTS,
+    PLAIN_OUTAGE,
+    PLAIN_FINAL_OUTAGE,
+    PLAIN_CASES
+};
+
+/* From best to worst. */
+enum case_result {
+    RESULT_OK,
+    RESULT_KNOWN, /* it has only failures that --known accepts */
+    RESULT_NOT_RUN,
+    RESULT_MISSED, /* its call did not come */
+    RESULT_UNDECIDED,
+    RESULT_FAILED,
+    CASE_RESULTS
+};
+
+struct call_case {
+    const char *name; /* NULL: the table has no such case */
+    int64_t delay_ns;
+    /* The worst result of its seeds. */
+    uint64_t runs;
+    enum case_result result;
+    enum verdict verdict;
+    uint64_t seed;
+    const char *failure; /* its identifier; NULL: there is none */
+    const char *reason;
+    uint64_t trace_hash;
+    uint64_t restarts; /* during a start; the most of any seed */
+};
+
+/* Where a case breaks a watch. */
+struct watch_break {
+    const char *sender; /* NULL: the row has no such cases */
+    uint64_t nth_event; /* which is lost; 0: the watch has no events */
+    int64_t wait_ns;    /* without events: from its creation to the break */
+    int64_t time_ns;
+    const char *rewritten_key; /* without events: a key that it covers; NULL: there is none */
+};
+
+/* A distinct call, and the occurrence of it that its cases hit. Times are those of the timeline. */
+struct call_row {
+    enum call_stage stage;
+    const struct app_spec *app;
+    const char *sender; /* as in a step: the application, an instance or a role */
+    enum call_method method;
+    const char *operation; /* of a Txn: "put", "delete" or "get"; else NULL */
+    const char *key;       /* a pattern; NULL: the call has no key */
+    uint64_t nth_request;  /* 0: only its watch has cases */
+    uint64_t nth_response; /* 0: it had no successful response */
+    bool has_succeeded;    /* false for a Txn whose comparison was false */
+    int64_t time_ns;
+    int64_t lease_left_ns; /* of its sender at that time; 0: it had no lease */
+    struct watch_break watch;
+    bool is_left_out;
+    struct call_case cases[CALL_COLUMNS];
+};
+
+/* How long an application has waited for a response in the outage. */
+struct patience {
+    int64_t of_method_ns[METHOD_COUNT + 1]; /* 0: not seen; INT64_MAX: it has never given up */
+    int64_t longest_ns;                     /* after which it has given up; 0: it never has */
+};
+
+struct call_table {
+    struct mem *mem;
+    const struct campaign_options *campaign;
+    const struct scenario *s; /* the user's */
+    const char *name;         /* of the scenario with the cases */
+    const char *path;         /* of its file */
+    const char *page;         /* NULL: it was not written */
+    uint64_t tested;          /* the instances whose calls get faults */
+    int64_t ttl_ns;           /* the longest of the leases that cases outlast; 0: there is none */
+    int64_t outage_at_ns;
+    int64_t outage_ns;
+    struct patience patience[APP_COMMANDS_MAX];
+    struct call_case *plain;     /* one for each enum plain_case */
+    ARRAY(struct call_row) rows; /* by stage, and then by time */
+    struct text_list gaps;       /* a sentence for each part that the table lacks */
+    struct text_list notes;      /* the same for what does not keep it from passing */
+};
+
+struct call_tables {
+    struct campaign_sink sink;
+    struct campaign_sink *progress; /* the sink that the campaign had before; may be NULL */
+    ARRAY(struct call_table) list;
+};
+
+/* key_pattern.c */
+/* Returns the text of a key with `*` in place of its IDs and counters. */
+const char *key_pattern(struct slice text, struct mem *mem);
+
+/* listing.c */
+/* Adds the rows of the start and the steady state, and plans the outage. */
+void list_first_calls(struct call_table *table, const struct journal *journal);
+/* Adds the rows of the takeover and the recovery if the run has passed, and measures the patience.
+ */
+void list_recovery_calls(struct call_table *table, const struct journal *journal, bool has_passed);
+/* Either may be NULL. */
+bool is_same_text(const char *a, const char *b);
+/* True if the outage and the rows tell the leader of the application from its other instances. */
+bool app_has_roles(const struct app_spec *app);
+
+/* call_details.c: what only the messages of a recorded run show. Times are engine times. */
+struct call_shape {
+    const char *operation; /* as in struct call_row */
+    const char *key;
+    bool has_succeeded;
+};
+
+struct watch_events {
+    size_t count; /* at most 2 */
+    int64_t last_ns;
+    int64_t end_ns; /* of the watch; INT64_MAX: it has not ended */
+};
+
+struct call_shape call_shape_of(const struct journal *journal, const struct app_requests *all,
+                                size_t request, struct mem *mem);
+/* Returns the first events that the watch of this request has had since `from_ns`. */
+struct watch_events watch_events_of(const struct journal *journal, const struct app_requests *all,
+                                    size_t request, int64_t from_ns);
+/* Returns a key without a lease that an application has read, and that the watch covers; NULL:
+ * there is none. */
+const char *watch_unleased_key(const struct journal *journal, const struct app_requests *all,
+                               size_t request, struct mem *mem);
+/* Fills table->patience from the run with the outage, which lasted between these times. */
+void patience_measure(struct call_table *table, const struct journal *journal, int64_t from_ns,
+                      int64_t to_ns);
+
+/* cases.c */
+extern const char *const call_stage_names[STAGES];
+extern const char *const call_column_names[CALL_COLUMNS];
+/* Leaves out the rows beyond the limit, and gives the others their cases. */
+void cases_choose(struct call_table *table, uint64_t calls_max);
+/* Returns the case with this index, counted over the plain cases and all cells, whether or not it
+ * has a name; NULL after the last. */
+struct call_case *case_at(const struct call_table *table, size_t index);
+/* Returns a text such as "service.leader: Txn put /lock", without the sender if it is the only one.
+ */
+const char *row_text(const struct call_table *table, const struct call_row *row);
+const char *duration_text(int64_t ns, struct mem *mem);
+const char *case_command(const struct call_table *table, const struct call_case *c,
+                         const char *verb);
+
+/* scenario_file.c */
+/* Appends the scenario with the cases that the table has so far. */
+void scenario_file_write(const struct call_table *table, struct buf *out);
+
+/* results.c */
+extern const char *const case_result_names[CASE_RESULTS];
+/* Appends what case_add_run needs as campaign_run.description. */
+void case_describe_run(const struct run *run, struct buf *out);
+void case_add_run(const struct call_table *table, struct call_case *c,
+                  const struct campaign_run *run);
+/* Returns a text such as "38 cases: 35 ok, 3 failed". */
+const char *table_totals(const struct call_table *table);
+/* True if the case has a failure, and no earlier one has the same. */
+bool case_has_new_failure(const struct call_table *table, size_t index);
+bool cases_fail_alike(const struct call_case *a, const struct call_case *b);
+
+/* print.c, page.c and json.c */
+extern const char *const cell_texts[CASE_RESULTS];
+extern const char *const column_headings[CALL_COLUMNS];
+/* Returns the columns that the table shows: all, or those before the columns of watches. */
+enum call_column table_column_count(const struct call_table *table);
+const char *plain_case_title(const struct call_table *table, enum plain_case plain);
+/* Returns the sentences that explain the columns and the cells. */
+const char *table_legend(const struct call_table *table);
+void call_table_text(const struct call_table *table, struct buf *out);
+void call_table_page(const struct call_table *table, struct buf *out);
+void call_table_json(const struct call_table *table, struct json *j);
+
+#endif

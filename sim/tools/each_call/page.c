@@ -1,0 +1,150 @@
+/* The table as a page. Each cell links to its case further down. */
+#include "report/page.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "base/xml.h"
+#include "impl.h"
+#include "output/output.h"
+
+static const enum grade grades[CASE_RESULTS] = {
+    [RESULT_OK] = GRADE_GOOD,           [RESULT_KNOWN] = GRADE_DEGRADED,
+    [RESULT_NOT_RUN] = GRADE_UNKNOWN,   [RESULT_MISSED] = GRADE_UNKNOWN,
+    [RESULT_UNDECIDED] = GRADE_UNKNOWN, [RESULT_FAILED] = GRADE_BAD};
+
+static void say(struct buf *out, const char *html, const char *text)
+{
+    buf_add_str(out, html);
+    xml_escape(out, slice_str(text));
+}
+
+static void write_link(const struct call_case *c, struct buf *out)
+{
+    buf_printf(out, "<a href=\"#%s\">", c->name);
+    page_badge(out, grades[c->result], case_result_names[c->result]);
+    buf_add_str(out, c->restarts > 0 ? "</a>*" : "</a>");
+}
+
+static void write_grid(const struct call_table *table, struct buf *out)
+{
+    const enum call_column columns = table_column_count(table);
+    enum call_stage stage = STAGES;
+    buf_printf(out,
+               "<div class=\"wide\"><table>\n<tr><th colspan=\"2\"></th><th colspan=\"3\">request"
+               "</th><th colspan=\"3\">response</th>%s</tr>\n<tr><th></th><th>call",
+               columns == CALL_COLUMNS ? "<th colspan=\"2\">watch</th>" : "");
+    for (enum call_column column = 0; column < columns; column++) {
+        say(out, "</th><th>", column_headings[column]);
+    }
+    buf_add_str(out, "</th></tr>\n");
+    ARRAY_EACH (row, table->rows) {
+        say(out, "<tr><td class=\"quiet\">",
+            row->stage != stage ? call_stage_names[row->stage] : "");
+        say(out, "</td><td><code>", row_text(table, row));
+        buf_add_str(out, "</code></td>");
+        stage = row->stage;
+        if (row->is_left_out) {
+            buf_printf(out, "<td class=\"quiet\" colspan=\"%d\">left out</td>", (int)columns);
+        }
+        for (enum call_column column = 0; column < columns && !row->is_left_out; column++) {
+            buf_add_str(out, "<td class=\"w\">");
+            if (row->cases[column].name != NULL) {
+                write_link(&row->cases[column], out);
+            }
+            buf_add_str(out, "</td>");
+        }
+        buf_add_str(out, "</tr>\n");
+    }
+    say(out, "</table></div>\n<p class=\"quiet\">", table_legend(table));
+    buf_add_str(out, "</p>\n");
+}
+
+static void write_failure(const struct call_table *table, const struct call_case *first,
+                          struct buf *out)
+{
+    const char *joint = "\nin: ";
+    const struct call_case *c;
+    buf_printf(out, "<div class=\"why%s\">", first->result == RESULT_FAILED ? "" : " tolerated");
+    say(out, "<strong>", first->failure);
+    say(out, "</strong>\n", first->reason);
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        if (cases_fail_alike(first, c)) {
+            buf_printf(out, "%s<a href=\"#%s\">%s</a>", joint, c->name, c->name);
+            joint = ", ";
+        }
+    }
+    if (first->result == RESULT_FAILED) {
+        say(out, "\nshrink: ", case_command(table, first, "shrink"));
+    }
+    buf_add_str(out, "</div>\n");
+}
+
+static void write_case(const struct call_table *table, const struct call_case *c, struct buf *out)
+{
+    buf_printf(out, "<tr id=\"%s\"><td class=\"w\">%s</td><td class=\"w\">", c->name, c->name);
+    write_link(c, out);
+    say(out, "</td><td class=\"n\">",
+        c->delay_ns > 0 ? duration_text(c->delay_ns, table->mem) : "");
+    buf_add_str(out, "</td><td>");
+    if (c->failure != NULL) {
+        buf_add_str(out, "<div>");
+        xml_escape(out, reason_line(c->reason, 0));
+        buf_add_str(out, "</div>");
+    }
+    say(out, "<code>", case_command(table, c, "run"));
+    buf_add_str(out, "</code></td></tr>\n");
+}
+
+static void write_summary(const struct call_table *table, struct buf *out)
+{
+    enum case_result worst = table->gaps.count > 0 ? RESULT_UNDECIDED : RESULT_OK;
+    const struct call_case *c;
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        worst = MAX(worst, c->result);
+    }
+    say(out, "<h1>A fault at each call of ", table->s->name);
+    say(out, "</h1>\n<p class=\"quiet\">On ", output_server(table->campaign->target));
+    buf_add_str(out, "</p>\n<p class=\"totals\">");
+    page_badge(out, grades[worst], case_result_names[worst]);
+    say(out, " ", table_totals(table));
+    buf_add_str(out, "</p>\n<p>");
+    for (enum plain_case plain = 0; plain < PLAIN_CASES; plain++) {
+        if (table->plain[plain].name != NULL) {
+            say(out, plain > 0 ? "; " : "", plain_case_title(table, plain));
+            buf_add_str(out, ": ");
+            write_link(&table->plain[plain], out);
+        }
+    }
+    ARRAY_EACH (gap, table->gaps) {
+        say(out, "</p>\n<p><strong>Not tested.</strong> ", *gap);
+    }
+    ARRAY_EACH (note, table->notes) {
+        say(out, "</p>\n<p>", *note);
+    }
+    buf_add_str(out, "</p>\n");
+}
+
+void call_table_page(const struct call_table *table, struct buf *out)
+{
+    const char *heading = "<h2>Failures</h2>\n";
+    const struct call_case *c;
+    page_begin(out, table->s->name);
+    write_summary(table, out);
+    if (table->rows.count > 0) {
+        write_grid(table, out);
+    }
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        if (case_has_new_failure(table, i)) {
+            buf_add_str(out, heading);
+            write_failure(table, c, out);
+            heading = "";
+        }
+    }
+    buf_add_str(out, "<h2>Cases</h2>\n<div class=\"wide\"><table>\n<tr><th>case</th><th>result"
+                     "</th><th class=\"n\">delay</th><th>replay</th></tr>\n");
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        if (c->name != NULL) {
+            write_case(table, c, out);
+        }
+    }
+    buf_add_str(out, "</table></div>\n</body>\n</html>\n");
+}

@@ -1,0 +1,125 @@
+/* The results of the cases. */
+#include "base/macros.h"
+#include "base/text.h"
+#include "impl.h"
+#include "journal/known.h"
+#include "runner/moments.h"
+
+const char *const case_result_names[CASE_RESULTS] = {
+    [RESULT_OK] = "ok",         [RESULT_KNOWN] = "known",         [RESULT_NOT_RUN] = "not run",
+    [RESULT_MISSED] = "missed", [RESULT_UNDECIDED] = "undecided", [RESULT_FAILED] = "failed"};
+
+/* Whether the call of the case did not come, and the number of restarts during a start. */
+void case_describe_run(const struct run *run, struct buf *out)
+{
+    const struct journal *journal = run_journal(run);
+    bool is_missed = false;
+    uint32_t restarts = 0;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const char *label = journal->s->steps[i].label;
+        is_missed |=
+            label != NULL && strcmp(label, FAULT_LABEL) == 0 && journal->steps[i].call.count == 0;
+    }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        restarts += journal->instances[i].restarts_during_start;
+    }
+    buf_add_u8(out, is_missed);
+    buf_add_u32(out, restarts);
+}
+
+/* Gives the case the worst failure that --known does not accept, or else the first. */
+static void take_failure(const struct call_table *table, const struct campaign_run *run,
+                         struct call_case *c)
+{
+    const struct run_summary *sum = run->summary;
+    const struct run_failure worst = run_worst_failure(sum);
+    const size_t count = sum->rule != NULL ? 1 + sum->further_count + sum->secondary_count : 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
+        const enum verdict own = i == 0 ? sum->verdict : failure->rule->verdict;
+        const bool is_known = known_has(table->campaign->known, run->s, failure);
+        const enum verdict verdict = is_known ? VERDICT_PASS : own;
+        if (verdict > c->verdict || c->failure == NULL) {
+            struct buf identifier = {.mem = table->mem};
+            run_identifier(failure->fingerprint, &failure->cause, &identifier);
+            c->verdict = verdict;
+            c->failure = buf_cstr(&identifier);
+            c->reason = text_copy(table->mem, failure->reason != NULL ? failure->reason : "");
+        }
+    }
+}
+
+static enum case_result result_of(const struct call_case *c, bool is_missed)
+{
+    const bool has_no_result = c->verdict == VERDICT_UNDECIDED || c->verdict == VERDICT_UNFINISHED;
+    if (c->verdict != VERDICT_PASS && !has_no_result) {
+        return RESULT_FAILED;
+    }
+    if (is_missed) {
+        return RESULT_MISSED;
+    }
+    if (has_no_result) {
+        return RESULT_UNDECIDED;
+    }
+    return c->failure != NULL ? RESULT_KNOWN : RESULT_OK;
+}
+
+void case_add_run(const struct call_table *table, struct call_case *c,
+                  const struct campaign_run *run)
+{
+    struct reader r = reader_of(run->description); /* empty if the run has crashed its process */
+    const bool is_missed = read_u8(&r) != 0;
+    const uint64_t restarts = read_u32(&r);
+    struct call_case own = {.name = c->name,
+                            .delay_ns = c->delay_ns,
+                            .verdict =
+                                run->summary->rule != NULL ? VERDICT_PASS : run->summary->verdict,
+                            .seed = run->seed,
+                            .trace_hash = run->summary->trace_hash};
+    take_failure(table, run, &own);
+    own.result = result_of(&own, is_missed);
+    own.runs = c->runs;
+    own.restarts = c->restarts;
+    if (c->runs == 0 || own.result > c->result) {
+        *c = own;
+    }
+    c->runs++;
+    c->restarts = MAX(c->restarts, restarts);
+}
+
+const char *table_totals(const struct call_table *table)
+{
+    size_t counts[CASE_RESULTS] = {0};
+    size_t total = 0;
+    struct text_list parts = {0};
+    const struct call_case *c;
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        counts[c->result] += c->name != NULL;
+        total += c->name != NULL;
+    }
+    for (enum case_result result = 0; result < CASE_RESULTS; result++) {
+        if (counts[result] > 0) {
+            text_list_add(
+                &parts,
+                text_printf(table->mem, "%zu %s", counts[result], case_result_names[result]),
+                table->mem);
+        }
+    }
+    return text_printf(table->mem, "%zu case%s: %s", total, text_plural(total),
+                       text_list_join(parts, ", ", table->mem));
+}
+
+bool cases_fail_alike(const struct call_case *a, const struct call_case *b)
+{
+    return a->failure != NULL && b->failure != NULL && strcmp(a->failure, b->failure) == 0;
+}
+
+bool case_has_new_failure(const struct call_table *table, size_t index)
+{
+    for (size_t i = 0; i < index; i++) {
+        if (cases_fail_alike(case_at(table, i), case_at(table, index))) {
+            return false;
+        }
+    }
+    return case_at(table, index)->failure != NULL;
+}

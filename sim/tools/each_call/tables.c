@@ -1,0 +1,324 @@
+/* Makes the table of each scenario, and connects the tables with the campaign of their cases. */
+#include "base/macros.h"
+#include "base/text.h"
+#include "impl.h"
+#include "outfile/outfile.h"
+#include "resultdb/runbook_table.h"
+#include "runner/moments.h"
+#include "runner/runner.h"
+#include "scenario/holdings.h"
+
+static bool has_check(const struct scenario *s, const struct app_spec *app,
+                      const struct app_commands *commands, struct mem *mem)
+{
+    bool found = app->history || app->patterns[SIGN_LEADS] != NULL ||
+                 holdings_of(s, app, commands, mem).count > 0;
+    for (enum app_check check = 0; check < APP_CHECKS; check++) {
+        found |= app->checks[check].count > 0;
+    }
+    return found;
+}
+
+/* Returns why the calls of this application get no faults; NULL: they do. As for --holds, the one
+ * named `service` is the subject of a scenario with several. */
+static const char *exclusion_of(const struct scenario *s, size_t index,
+                                const struct app_commands *commands, struct mem *mem)
+{
+    const struct app_spec *app = &s->apps[index];
+    const struct app_spec *subject = holdings_owner(s, slice_str(""));
+    if (app->tool != APP_NO_TOOL || app_serves_load(s, index)) {
+        return "it is a `tool` or a load balancer";
+    }
+    if (subject != NULL && subject != app && !has_check(s, app, commands, mem)) {
+        return "it is not `service`, and has no check of its own";
+    }
+    return NULL;
+}
+
+/* Returns why the scenario cannot have a table; NULL: it can. */
+static const char *refusal_of(const struct scenario *s, const struct campaign_options *options,
+                              struct mem *mem)
+{
+    if (!target_can(options->target, SEES_CALLS)) {
+        return abilities[SEES_CALLS].refusal;
+    }
+    if (members_are_pods(&options->apps.member)) {
+        return "it cannot run members as pods; use the plain --on sim:etcd";
+    }
+    for (size_t i = 0; i < s->app_count && s->member_count > 0; i++) {
+        if (exclusion_of(s, i, &options->apps, mem) == NULL) {
+            return NULL;
+        }
+    }
+    return "it needs `members`, and a program of yours under `apps`, as the scenario `service` has";
+}
+
+int each_call_check(const struct campaign *c, struct buf *mistakes)
+{
+    int err = 0;
+    const struct scenario *s;
+    for (size_t i = 0; (s = campaign_scenario(c, i)) != NULL; i++) {
+        const char *refusal = refusal_of(s, campaign_options_of(c), mistakes->mem);
+        if (refusal != NULL) {
+            buf_printf(mistakes, "%s: --each-call: %s\n", s->name, refusal);
+            err = ERR_INVALID;
+        }
+    }
+    return err;
+}
+
+/* The runs that list the calls ------------------------------------------------------------------*/
+
+static void add_gap(struct call_table *table, const char *text)
+{
+    text_list_add(&table->gaps, text, table->mem);
+}
+
+static bool has_passed(const struct call_table *table, const struct run *run)
+{
+    const struct run_summary summary = run_summary(run);
+    struct call_case result = {0};
+    case_add_run(table, &result,
+                 &(struct campaign_run){.s = run_journal(run)->given, .summary = &summary});
+    return result.result <= RESULT_KNOWN;
+}
+
+static void note_unread_calls(struct call_table *table, const struct journal *journal)
+{
+    for (size_t i = 0; i < table->s->instance_count; i++) {
+        if ((table->tested & bit(i)) != 0 && journal->instances[i].requests.has_unread_connection) {
+            add_gap(table,
+                    text_printf(table->mem, "%s has a connection whose calls Quorate cannot read.",
+                                journal->instances[i].name));
+        }
+    }
+}
+
+static void note_silent_applications(struct call_table *table)
+{
+    for (size_t i = 0; i < table->s->app_count; i++) {
+        const struct app_spec *app = &table->s->apps[i];
+        bool is_silent = (table->tested & app_instances(app)) != 0;
+        ARRAY_EACH (row, table->rows) {
+            is_silent &= row->app != app;
+        }
+        if (is_silent) {
+            add_gap(table, text_printf(table->mem, "%s has made no call that Quorate could read.",
+                                       app->name));
+        }
+    }
+}
+
+/* A failure of this run would repeat in each case of its calls, and hide what the case tests. */
+static void take_calls(struct call_table *table, enum plain_case plain, const struct run *run)
+{
+    const bool is_good = has_passed(table, run);
+    if (plain == PLAIN_OUTAGE) {
+        list_recovery_calls(table, run_journal(run), is_good);
+        if (!is_good) {
+            add_gap(table,
+                    "The calls of its recovery get no faults until the outage alone passes.");
+        }
+    } else if (!is_good) {
+        add_gap(table, "Its calls get no faults until the run without faults passes.");
+    } else {
+        list_first_calls(table, run_journal(run));
+        note_unread_calls(table, run_journal(run));
+        note_silent_applications(table);
+    }
+}
+
+/* Adds the case, and runs it. */
+static int list_calls(struct call_table *table, enum plain_case plain, const char *name,
+                      struct buf *why)
+{
+    struct buf text = {.mem = table->mem};
+    struct scenario *s = NULL;
+    size_t mistakes = 0;
+    table->plain[plain] = (struct call_case){.name = name, .result = RESULT_NOT_RUN};
+    scenario_file_write(table, &text);
+    if (scenario_parse(buf_slice(&text), table->path, &s, why, &mistakes) != 0) {
+        return ERR_INVALID;
+    }
+    s = scenario_take(s, slice_str(text_printf(table->mem, "%s.%s", table->name, name)));
+    struct run_options options = run_options_default(table->campaign->seed_first);
+    options.target = table->campaign->target;
+    options.apps = table->campaign->apps;
+    options.events_limit = table->campaign->events_limit;
+    options.record = true;
+    struct run *run = run_new(s, &options);
+    run_go(run);
+    take_calls(table, plain, run);
+    run_free(run);
+    scenario_free(s);
+    buf_fini(&text);
+    return 0;
+}
+
+static bool has_final_outage(const struct call_table *table)
+{
+    const struct scenario *s = table->s;
+    for (size_t i = 0; i < s->app_count; i++) {
+        if (s->apps[i].has_final_outage &&
+            holdings_of(s, &s->apps[i], &table->campaign->apps, table->mem).count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *page_path(const struct call_table *table)
+{
+    return text_printf(table->mem, "%.*s.html", (int)(strlen(table->path) - strlen(".cases.yaml")),
+                       table->path);
+}
+
+static void choose_applications(struct call_table *table)
+{
+    const struct scenario *s = table->s;
+    for (size_t i = 0; i < s->app_count; i++) {
+        const char *why = exclusion_of(s, i, &table->campaign->apps, table->mem);
+        if (why == NULL) {
+            table->tested |= app_instances(&s->apps[i]);
+        } else {
+            text_list_add(
+                &table->notes,
+                text_printf(table->mem, "The calls of %s get no faults: %s.", s->apps[i].name, why),
+                table->mem);
+        }
+    }
+}
+
+static int make_table(struct call_table *table, const struct each_call_options *options,
+                      struct buf *why)
+{
+    const char *dir = options->dir != NULL ? options->dir : EACH_CALL_DIR;
+    struct buf text = {.mem = table->mem};
+    table->name = scenario_replace(table->mem, table->s->name, ".", "-");
+    table->path = text_printf(table->mem, "%s/%s.cases.yaml", dir, table->name);
+    table->plain = mem_zalloc(table->mem, PLAIN_CASES, sizeof(table->plain[0]));
+    choose_applications(table);
+    int err = outfile_make_directory(dir, why);
+    err = err != 0 ? err : outfile_check(table->path, OUTFILE_CALL_CASES, why);
+    err = err != 0 ? err : outfile_check(page_path(table), OUTFILE_PAGE, why);
+    err = err != 0 ? err : list_calls(table, PLAIN_NO_FAULTS, "no-faults", why);
+    if (err == 0 && table->rows.count > 0) {
+        err = list_calls(table, PLAIN_OUTAGE, "outage", why);
+    }
+    if (err != 0) {
+        return err;
+    }
+    if (table->rows.count > 0 && has_final_outage(table)) {
+        table->plain[PLAIN_FINAL_OUTAGE] =
+            (struct call_case){.name = "final-outage", .result = RESULT_NOT_RUN};
+    }
+    cases_choose(table, options->calls_max);
+    scenario_file_write(table, &text);
+    return outfile_write(table->path, OUTFILE_CALL_CASES, buf_slice(&text), why);
+}
+
+/* The campaign ----------------------------------------------------------------------------------*/
+
+static struct call_tables *tables_of(struct campaign_sink *sink)
+{
+    return container_of(sink, struct call_tables, sink);
+}
+
+static void on_progress(struct campaign_sink *sink, const struct campaign_progress *progress)
+{
+    struct campaign_sink *next = tables_of(sink)->progress;
+    if (next != NULL) {
+        next->progress(next, progress);
+    }
+}
+
+static void on_counted(struct campaign_sink *sink, const struct campaign_run *run)
+{
+    ARRAY_EACH (table, tables_of(sink)->list) {
+        struct call_case *c;
+        for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+            if (c->name != NULL && run->s->case_name != NULL &&
+                strcmp(c->name, run->s->case_name) == 0 && strcmp(table->path, run->s->path) == 0) {
+                case_add_run(table, c, run);
+            }
+        }
+    }
+}
+
+static void add_json(struct campaign_sink *sink, struct json *j)
+{
+    json_key_array(j, "call_tables");
+    ARRAY_EACH (table, tables_of(sink)->list) {
+        call_table_json(table, j);
+    }
+    json_array_end(j);
+}
+
+int each_call_begin(struct campaign *c, const struct each_call_options *options, struct mem *mem,
+                    struct call_tables **out, struct buf *why)
+{
+    struct call_tables *tables = *out = mem_zalloc(mem, 1, sizeof(*tables));
+    const struct scenario *s;
+    int err = 0;
+    tables->progress = campaign_options_of(c)->sink;
+    tables->sink = (struct campaign_sink){.progress = on_progress,
+                                          .counted = on_counted,
+                                          .describe = case_describe_run,
+                                          .add_json = add_json};
+    for (size_t i = 0; err == 0 && (s = campaign_scenario(c, i)) != NULL; i++) {
+        struct call_table *table = ARRAY_PUSH(mem, tables->list);
+        *table = (struct call_table){.mem = mem, .campaign = campaign_options_of(c), .s = s};
+        err = make_table(table, options, why);
+    }
+    if (err != 0) {
+        return err;
+    }
+    campaign_become_table(c, &tables->sink);
+    ARRAY_EACH (table, tables->list) {
+        err = err != 0 ? err : campaign_add(c, table->path, why);
+        ARRAY_EACH (gap, table->gaps) {
+            campaign_add_gap(c, table->s, *gap);
+        }
+    }
+    return err;
+}
+
+/* The report of the results file shows the table as it is on a terminal. */
+static int store_table(const struct call_table *table, struct buf *why)
+{
+    struct buf text = {.mem = table->mem};
+    struct resultdb *store = NULL;
+    call_table_text(table, &text);
+    int err = resultdb_open(table->campaign->db, table->mem, &store, why);
+    if (err == 0) {
+        err = resultdb_call_table_write(store, table->path, table->campaign->seed_first,
+                                        buf_slice(&text));
+        buf_add_str(why, err != 0 ? resultdb_error(store) : "");
+        resultdb_close(store);
+    }
+    return err;
+}
+
+int each_call_end(struct call_tables *tables, struct buf *why)
+{
+    int err = 0;
+    for (size_t i = 0; i < tables->list.count; i++) {
+        struct call_table *table = &tables->list.items[i];
+        struct buf page = {.mem = table->mem};
+        if (err == 0 && table->campaign->db != NULL) {
+            err = store_table(table, why);
+        }
+        call_table_page(table, &page);
+        err = err != 0 ? err : outfile_write(page_path(table), OUTFILE_PAGE, buf_slice(&page), why);
+        table->page = err == 0 ? page_path(table) : NULL;
+    }
+    return err;
+}
+
+void each_call_text(const struct call_tables *tables, struct buf *out)
+{
+    ARRAY_EACH (table, tables->list) {
+        call_table_text(table, out);
+        buf_add_u8(out, '\n');
+    }
+}

@@ -343,9 +343,10 @@ static void test_a_waiter_that_has_won_its_lock_needs_no_watch(void **state)
 }
 
 /* w.1 watches until n1 crashes, and goes on with calls. w.2 runs $1, and watches from then on. */
-#define HANDS_OVER                                                                     \
-    "if [ $QUORATE_INSTANCE = 1 ]; then echo leading; " WATCH_ONCE "; echo $2; " POLLS \
-    "; fi\n" GET "; sleep $1; echo leading; while :; do " WATCH_ONCE "; sleep 1; done"
+#define HANDS_OVER                                                               \
+    "if [ $QUORATE_INSTANCE = 1 ]; then echo leading; " WATCH_ONCE "; echo $2\n" \
+    "while sleep 60; do " GET "; done; fi\n" GET "; sleep $1; echo leading\n"    \
+    "while :; do " WATCH_ONCE "; sleep 1; done"
 
 static void test_a_standby_may_take_a_lost_watch_over(void **state)
 {
@@ -372,8 +373,9 @@ static void test_holds_decides_which_instances_need_a_watch(void **state)
     pass_with("bash w.sh 0", EXEMPTION_WATCH_SHARED);
     EXEMPTED(EXEMPTION_WATCH_SHARED);
     write_scenario("instances: 2, holds: {watch: {b: 1}}", CRASH, "");
-    assert_int_equal(run("run t.yaml --json --app w='bash w.sh 0'"), 6);
-    assert_says("w.1 was not seen to recover");
+    assert_undecided("[ $QUORATE_INSTANCE = 2 ] && exec quoratectl watch b\n" WATCH_ONCE
+                     "; while sleep 30; do " GET "; done",
+                     "w.1 was not seen to recover");
     BEYOND(EXEMPTION_WATCH_SHARED);
 }
 

@@ -36,13 +36,9 @@ const char *holding_key_text(struct slice key, struct mem *mem)
     return buf_cstr(&text);
 }
 
-/* Reads N, N+ or `leader`. */
+/* Reads N or N+. */
 static bool read_count(struct slice text, struct holding *holding)
 {
-    if (slice_eq_str(text, "leader")) {
-        holding->is_of_leader = true;
-        return true;
-    }
     const bool allows_more = text.len > 0 && text.ptr[text.len - 1] == '+';
     uint64_t count = 0;
     if (slice_to_u64(slice_of(text.ptr, allows_more ? text.len - 1 : text.len), &count) != 0) {
@@ -76,7 +72,7 @@ static const char *obstacle_of(const struct app_spec *app, const struct holding 
     if (holding->is_of_leader && app->patterns[SIGN_LEADS] == NULL) {
         return text_printf(mem,
                            "needs to know which instance of %s leads; give the application "
-                           "`leads`, or write the count 1+ in place of `leader`",
+                           "`leads`, or ask for a count of instances, such as 1+",
                            app->name);
     }
     if (holding->kind != HOLDING_LEASED && holding->count > app->count) {
@@ -106,17 +102,19 @@ bool holding_parse(const char *text, struct slice *name, struct holding *holding
     const char *first = strchr(text, '=');
     const char *last = strrchr(text, '=');
     *name = name_of(text, &kind);
-    *holding = (struct holding){0};
+    *holding = (struct holding){.is_of_leader = slice_ends_with(kind, HOLDING_BY_LEADER)};
+    kind.len -= holding->is_of_leader ? strlen(HOLDING_BY_LEADER) : 0;
     while (holding->kind < HOLDING_KINDS &&
            !slice_eq_str(kind, holding_kind_names[holding->kind])) {
         holding->kind++;
     }
-    if (first == NULL || holding->kind == HOLDING_KINDS) {
+    if (first == NULL || holding->kind == HOLDING_KINDS ||
+        (holding->is_of_leader && !has_valid_count(holding))) {
         return false;
     }
     struct slice prefix = slice_str(first + 1);
     if (last != first && read_count(slice_str(last + 1 + strspn(last + 1, "-")), holding)) {
-        if (last[1] == '-' || !has_valid_count(holding)) {
+        if (last[1] == '-' || holding->is_of_leader || !has_valid_count(holding)) {
             return false;
         }
         prefix.len = (size_t)(last - first - 1);
@@ -131,9 +129,10 @@ bool holding_parse(const char *text, struct slice *name, struct holding *holding
 const char *holding_text(const struct holding *holding, struct mem *mem)
 {
     struct buf text = {.mem = mem};
-    buf_printf(&text, "%s=%s", holding_kind_names[holding->kind],
+    buf_printf(&text, "%s%s=%s", holding_kind_names[holding->kind],
+               holding->is_of_leader ? HOLDING_BY_LEADER : "",
                holding_key_text(holding->prefix, mem));
-    if (holding_is_shared(holding)) {
+    if (holding->count > 0) {
         buf_add_str(&text, "=");
         write_count(holding, &text);
     }
@@ -294,8 +293,9 @@ static void read_kind(struct parser *p, struct holding_list *list, enum holding_
         }
         for (size_t k = 0; k < item->count; k++) {
             const struct tree *count = item->items[k];
-            holding = (struct holding){.kind = kind};
-            if (count->kind == TREE_SCALAR && read_count(slice_str(count->text), &holding) &&
+            const char *text = count->kind == TREE_SCALAR ? count->text : "";
+            holding = (struct holding){.kind = kind, .is_of_leader = strcmp(text, "leader") == 0};
+            if ((holding.is_of_leader || read_count(slice_str(text), &holding)) &&
                 has_valid_count(&holding)) {
                 read_prefix(p, list, holding, item->keys[k]);
             } else if (kind != HOLDING_LEASED) {

@@ -191,9 +191,8 @@ static const struct run_input rows[] = {
      .may_begin = begins_anything,
      .help = "what each instance must have after the faults: a `leased` key, a `watch`, or a "
              "`mirror` that misses no revision. PREFIX=N counts the leased keys of all instances, "
-             "or the "
-             "instances that watch; PREFIX=leader asks only the leader to watch; and NAME.KIND "
-             "selects one of several applications"},
+             "or the instances that watch; `watch-by-leader` and `mirror-by-leader` ask only the "
+             "leader; and NAME.KIND selects one of several applications"},
     {.option = "--start-command",
      .placeholder = "COMMAND",
      .type = RUN_INPUT_POD_LINE,

@@ -54,9 +54,12 @@ static const char *advice_for_lacking(struct journal *journal, const struct hold
     }
     if (check->holding.kind != HOLDING_LEASED && !holding_is_shared(&check->holding) &&
         watchers_of(journal, check->app, check->span).has_standby) {
-        return text_printf(journal->mem, "if a standby needs no watch, declare %s=%s",
-                           holding_text(&check->holding, journal->mem),
-                           check->app->patterns[SIGN_LEADS] != NULL ? "leader" : "1+");
+        struct holding shared = check->holding;
+        shared.is_of_leader = check->app->patterns[SIGN_LEADS] != NULL;
+        shared.allows_more = !shared.is_of_leader;
+        shared.count = shared.is_of_leader ? 0 : 1;
+        return text_printf(journal->mem, "if a standby needs no watch, declare %s",
+                           holding_text(&shared, journal->mem));
     }
     return "if it needs longer, raise `settle`";
 }

@@ -101,7 +101,7 @@ static int check_holding(const struct app_commands *apps, const char *text, stru
         return option_refuse(
             "--holds",
             "leased=PREFIX, watch=PREFIX or mirror=PREFIX, perhaps followed by =N or =N+ (1 to "
-            "1000000), or for the last two by =leader",
+            "1000000), or watch-by-leader=PREFIX or mirror-by-leader=PREFIX",
             text, messages);
     }
     for (size_t i = 0; i < apps->holds.count; i++) {

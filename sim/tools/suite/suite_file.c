@@ -154,7 +154,8 @@ static void add_value(struct reading *r, struct suite_entry *e, struct suite_set
     add_setting(r, e, setting);
 }
 
-/* `holds` has the form of the scenario's key: a kind may have a list, and a prefix a count. */
+/* `holds` has the form of the scenario's key: a kind may have a list, and a prefix a count or a
+ * role. */
 static void add_pair(struct reading *r, struct suite_entry *e, struct suite_setting setting,
                      const struct tree *t)
 {
@@ -172,8 +173,14 @@ static void add_pair(struct reading *r, struct suite_entry *e, struct suite_sett
         }
         for (size_t k = 0; k < item->count; k++) {
             struct suite_setting counted = setting;
-            counted.name = text_printf(r->mem, "%s=%s", setting.name, item->keys[k]->text);
-            add_value(r, e, counted, item->items[k]);
+            const struct tree *count = item->items[k];
+            if (count->kind == TREE_SCALAR && strcmp(count->text, "leader") == 0) {
+                counted.name = text_printf(r->mem, "%s" HOLDING_BY_LEADER, setting.name);
+                add_value(r, e, counted, item->keys[k]);
+            } else {
+                counted.name = text_printf(r->mem, "%s=%s", setting.name, item->keys[k]->text);
+                add_value(r, e, counted, count);
+            }
         }
     }
 }

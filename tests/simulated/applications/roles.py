@@ -79,11 +79,15 @@ class WholeRun(Case):
             self.assertEqual("fingerprint: epoch/lost" in said, code == 7)
 
 
+def line(kind, role):
+    return f"{kind}-by-leader=/jobs/" if role == "leader" else f"{kind}=/jobs/={role}"
+
+
 class Standbys(Case):
     def test_a_correct_controller_passes_without_a_line_and_with_the_suggested_one(self):
         for keys, role in (SIGNS, "leader"), ("", "1+"):
             suggestion = self.report(*self.controller(keys=keys))["suggested_holds"][0]
-            self.assertEqual(suggestion["options"], f"--holds leased=/leader=1,mirror=/jobs/={role}")
+            self.assertEqual(suggestion["options"], f"--holds leased=/leader=1,{line('mirror', role)}")
             self.assertEqual(suggestion["warnings"], [])
             self.assertIn("2 of 2 held", self.said("run", *self.controller(keys=keys), *shlex.split(suggestion["options"])))
         self.assertEqual(suggestion["key"], "holds: {leased: {/leader: 1}, mirror: {/jobs/: 1+}}")
@@ -94,7 +98,7 @@ class Flaws(Case):
         self.assertIn("application/recovered", self.said("run", *self.controller("blind"), code=6))
         for role, text in (("leader", "the leader w.2 has had no watch of /jobs/ since"),
                            ("1+", "w has 0 instances with a watch of /jobs/ instead of at least 1")):
-            self.assertIn(text, self.said("run", *self.controller("blind"), "--holds", f"watch=/jobs/={role}", code=7))
+            self.assertIn(text, self.said("run", *self.controller("blind"), "--holds", line("watch", role), code=7))
 
     def test_some_instance_has_to_lead(self):
         said = self.said("run", *self.controller("retiring", SIGNS + ", holds: {mirror: {/jobs/: leader}}"), code=7)
@@ -102,39 +106,43 @@ class Flaws(Case):
 
     def test_a_shared_mirror_may_not_skip_revisions(self):
         for role in "leader", "1":
-            report = self.report(*self.controller("hasty"), "--holds", f"mirror=/jobs/={role},watch=/jobs/={role}", code=7)
+            report = self.report(*self.controller("hasty"), "--holds", f"{line('mirror', role)},{line('watch', role)}", code=7)
             self.assertEqual([check["state"] for check in report["holds"]], ["skipped", "held"])
 
     def test_a_count_is_exact_and_a_standby_may_watch_beside_the_leader(self):
         words = "run", *self.controller("lingering"), "--holds"
         self.assertIn("w has 2 instances with a watch of /jobs/ instead of 1", self.said(*words, "watch=/jobs/=1", code=7))
-        self.quorate(*words, "watch=/jobs/=1+,mirror=/jobs/=leader")
+        self.quorate(*words, "watch=/jobs/=1+,mirror-by-leader=/jobs/")
         self.assertIn("w.1 has skipped revisions", self.said(*words, "mirror=/jobs/=1+", code=7))
 
     def test_a_line_for_each_instance_names_the_role(self):
-        self.assertIn("declare mirror=/jobs/=leader", self.said("run", *self.controller(), "--holds", "mirror=/jobs/", code=7))
+        self.assertIn("declare mirror-by-leader=/jobs/", self.said("run", *self.controller(), "--holds", "mirror=/jobs/", code=7))
 
     def test_a_prefix_that_no_leader_has_watched_is_undecided(self):
-        self.assertIn("never held that", self.said("run", *self.controller(), "--holds", "watch=/tasks/=leader", code=6))
+        self.assertIn("never held that", self.said("run", *self.controller(), "--holds", "watch-by-leader=/tasks/", code=6))
 
     def test_a_suite_takes_roles(self):
         file, _, app = self.controller()
         test = {"scenarios": [file], "app": [app], "seeds": "1..1", "holds": {"mirror": {"/jobs/": "leader"}, "watch": {"/jobs/": 2}}}
         (self.dir / "quorate.yaml").write_text(json.dumps({"tests": {"w": test}}))
-        self.assertIn("--holds mirror=/jobs/=leader --holds watch=/jobs/=2", self.said("test", code=7))
+        self.assertIn("--holds mirror-by-leader=/jobs/ --holds watch=/jobs/=2", self.said("test", code=7))
 
     def test_a_campaign_suggests_the_role(self):
         summary = self.json("campaign", *self.controller(), "--seeds", "1..2", "--jobs", "1")
-        self.assertEqual(summary["suggested_holds"][0]["options"], "--holds leased=/leader=1,mirror=/jobs/=leader")
+        self.assertEqual(summary["suggested_holds"][0]["options"], "--holds leased=/leader=1,mirror-by-leader=/jobs/")
 
 
 class Inputs(Case):
+    def test_a_prefix_may_end_like_a_role(self):
+        report = self.report(*self.controller(), "--holds", "watch=/role=leader", code=6)
+        self.assertEqual({check["holds"] for check in report["holds"]}, {r"watch=/role\x3dleader"})
+
     def test_a_role_that_the_application_cannot_have_is_refused(self):
-        for key, option, text in (("watch: {/a/: leader}", "watch=/a/=leader", "give the application `leads`"),
+        for key, option, text in (("watch: {/a/: leader}", "watch-by-leader=/a/", "give the application `leads`"),
                                   ("mirror: {/a/: 3+}", "mirror=/a/=3+", "w has only 2"),
-                                  ("watch: [{/a/: 1}, {/a/: 2}]", "watch=/a/=1,watch=/a/=leader", "two counts"),
+                                  ("watch: [{/a/: 1}, {/a/: 2}]", "watch=/a/=1,watch-by-leader=/a/", "two counts"),
                                   ("watch: {/a/: 0}", "watch=/a/=0", "leader"),
-                                  ("leased: {/a/: leader}", "leased=/a/=leader", "to 1000000")):
+                                  ("leased: {/a/: leader}", "leased-by-leader=/a/", "to 1000000")):
             self.assertIn(text, self.said("run", *self.controller(keys=f"holds: {{{key}}}"), code=2))
             for verb in ["run"], ["campaign", "--seeds", "1..1"]:
                 self.assertIn(text, self.said(*verb, *self.controller(keys=""), "--holds", option, code=2))

@@ -18,6 +18,9 @@ enum holding_kind {
 
 extern const char *const holding_kind_names[HOLDING_KINDS];
 
+/* Follows the KIND of --holds. After the prefix, a role could be a part of that prefix. */
+#define HOLDING_BY_LEADER "-by-leader"
+
 struct holding {
     enum holding_kind kind;
     struct slice prefix;
@@ -42,7 +45,7 @@ static inline bool holding_is_shared_watch(const struct holding *holding)
 /* Reads a value of --holds, [NAME.]KIND=PREFIX[=COUNT], where COUNT is N, N+ or `leader`. Returns
  * false if it is malformed. */
 bool holding_parse(const char *text, struct slice *name, struct holding *holding, struct mem *mem);
-/* Returns KIND=PREFIX[=COUNT], as holding_parse reads it. */
+/* Returns KIND=PREFIX[=COUNT] or KIND-by-leader=PREFIX, as holding_parse reads it. */
 const char *holding_text(const struct holding *holding, struct mem *mem);
 /* Returns a key or prefix with \xNN for the bytes that the option or a terminal would misread. */
 const char *holding_key_text(struct slice key, struct mem *mem);

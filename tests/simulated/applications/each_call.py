@@ -177,6 +177,11 @@ class Outputs(Case):
         cases = self.cases(self.file(), "etcdctl put a 1" + SLEEP, "--time", "3s", "--jobs", 1, code=UNFINISHED)
         self.assertIn("start-Put-a-late-response", with_result(cases, "not run"))
 
+    def test_a_cell_has_the_worst_result_of_its_seeds(self):
+        command = "etcdctl put $(head -c 999 /dev/urandom | tr -dc g-z | cut -c 1-6) 1" + SLEEP
+        table = self.table(self.file(), command, "--seeds", "1..2", code=UNDECIDED)
+        self.assertEqual({(case["result"], case["runs"]) for case in table["calls"][0]["cases"]}, {("missed", 2)})
+
     def test_shrink_keeps_the_fault_at_its_call(self):
         self.write("w.sh", "etcdctl put /w/1 up || echo LOST" + SLEEP)
         self.listed(self.file("w: {never: ^LOST, recovery-check: false}"), "sh w.sh")

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """orphans.py SOURCE BUILD...: fails if a test or a script in SOURCE/tests runs in no job of these configured builds.
 
-* A Python test runs if a command starts its script, and names its class or no class at all.
+* A Python test runs if a command starts its script, and names its class or no class at all. It must not be skipped.
+  A class that only inherits its tests has to run too, unless it is the base of another.
 * A C test runs if a build declares the test that is named after its file; a fuzz target, if a build compiles it.
 * Any other script has to be started by a test or by `dev`, or be imported or named by a script that is.
   Comments do not count.
@@ -17,6 +18,7 @@ import sys
 
 SOURCE, *BUILDS = (pathlib.Path(word).resolve() for word in sys.argv[1:])
 TESTS = SOURCE / "tests"
+SKIPS = r"unittest\.skip|(\w+\.)?(skipIf|skipUnless|skipTest|SkipTest|expectedFailure)"
 
 
 @functools.cache
@@ -67,9 +69,9 @@ def scripts_used_by(file, scripts):
     words |= {word.partition("/")[2] for word in words}  # without a leading variable
     paths = {f"{place}/{word}" for word in words for place in (file.parent, file.parent.parent, TESTS, SOURCE)}
     used = {script for script in scripts if str(script) in paths}
-    # A directory of data is used as a whole.
+    # A directory of data, which declares no tests at any depth, is used as a whole.
     used |= {script for script in scripts if script.parent.name in words and script.parent.parent == file.parent
-             and not script.with_name("CMakeLists.txt").exists()}
+             and not any(script.parent.rglob("CMakeLists.txt"))}
     for module in modules:
         name = module.replace(".", "/") + ".py"
         near = {file.parent / name, TESTS / name} & scripts
@@ -100,7 +102,7 @@ def tests_in(owner):
 
 
 def running_tests(script, commands):
-    """Returns the test methods of the script that some command runs."""
+    """Returns the test methods of the script that some command runs, and the subclasses of which none runs."""
     tree = tree_of(script)
     start = min((node.lineno for node in ast.walk(tree) if isinstance(node, ast.Call)
                  and ast.unparse(node.func) == "unittest.main"), default=0)
@@ -112,22 +114,36 @@ def running_tests(script, commands):
 
     selections = [{word for word in words if word.partition(".")[0] in classes}
                   for _, words in commands if str(script) in words and "-k" not in words]
-    running = set()
+    bases = {ast.unparse(base) for node in classes.values() for base in node.bases}
+    running, idle = set(), []
     for name, node in classes.items():
         if any(ast.unparse(base).endswith("Case") for ancestor in lineage(node) for base in ancestor.bases):
             methods = {method.name: method for ancestor in reversed(lineage(node)) for method in tests_in(ancestor)}
-            running |= {method for words in selections for method in methods.values()
+            selected = {method for words in selections for method in methods.values()
                         if not words or words & {name, f"{name}.{method.name}"}}
-    return running
+            running |= selected
+            if methods and not selected and name not in bases and not any(tests_in(node)):
+                idle.append(node)
+    return running, idle
 
 
 def idle_python_tests(script, commands):
     """Yields the line and the name of each test of the script that no command runs."""
-    running = running_tests(script, commands)
+    running, idle = running_tests(script, commands)
+    yield from ((node.lineno, node.name) for node in idle)
     for owner in ast.walk(tree_of(script)):
         if isinstance(owner, (ast.Module, ast.ClassDef, ast.FunctionDef)):
             prefix = f"{owner.name}." if hasattr(owner, "name") else ""
             yield from ((test.lineno, prefix + test.name) for test in tests_in(owner) if test not in running)
+
+
+def skips(script):
+    """Yields the line and the name of each use of unittest that lets a test pass without running, or although it fails."""
+    for node in ast.walk(tree_of(script)):
+        if isinstance(node, (ast.Attribute, ast.Name)) and re.fullmatch(SKIPS, ast.unparse(node)):
+            yield node.lineno, ast.unparse(node)
+        elif isinstance(node, ast.ImportFrom) and node.module == "unittest":
+            yield from ((node.lineno, alias.name) for alias in node.names if alias.name == "skip")
 
 
 def is_for_pytest(script, users):
@@ -166,6 +182,7 @@ def mistakes():
             yield f"{place}: no job runs this script, and no other script uses it"
         elif file in scripts and is_python(file) and "def test" in text_of(file) and not is_for_pytest(file, users[file]):
             yield from (f"{place}:{line}: no job runs {name}" for line, name in idle_python_tests(file, commands))
+            yield from (f"{place}:{line}: a test must not use {name}" for line, name in skips(file))
         elif file.suffix == ".c" and not c_test_runs(file, names, compiled):
             yield f"{place}: no job runs this test"
 

@@ -42,6 +42,21 @@ class Orphans(unittest.TestCase):
         self.assert_found("Mixin.test_replaced Derived.test_derived Part.test_other", {"s.py": script},
                           ["a.named s.py Named", "a.part s.py Part.test_one"])
 
+    def test_a_subclass_that_only_inherits_its_tests(self):
+        script = (f"class Base(Case):\n{method('test_a')}class Middle(Base): pass\nclass Named(Middle): pass\n"
+                  f"class Variant(Base):\n    size = 2\nclass Helpers(Case): pass\n{MAIN}")
+        self.assert_found("Variant", {"s.py": script}, ["a.named s.py Named"])
+        self.assert_found("", {"s.py": script}, ["a.s s.py"])
+
+    def test_skipped_tests(self):
+        script = (f"@skipUnless(A, 'b')\nclass Own(Case):\n    @unittest.skip('later')\n{method('test_a')}"
+                  f"    def test_b(self, skip=0): self.skipTest(skip)\n{MAIN}")
+        self.assert_found("skipUnless unittest.skip self.skipTest", {"s.py": script}, ["a.s s.py"])
+
+    def test_a_directory_with_tests_below_it_is_not_data(self):
+        files = {"s.py": 'run("data", "real")\n', "data/used.sh": "", "real/new.sh": "", "real/b/CMakeLists.txt": ""}
+        self.assert_found("real/new.sh", files, ["a.s s.py"])
+
     def test_a_command_without_a_class_runs_all_that_unittest_finds(self):
         script = f"class Found(BaseCase):\n{method('test_a')}"
         self.assert_found("", {"s.py": script + MAIN}, ["a.s s.py quorate"])

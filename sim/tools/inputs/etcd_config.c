@@ -184,6 +184,11 @@ static bool timeouts_fit(const struct reading *r)
     return fit;
 }
 
+static bool is_before_3_4(const struct target *target)
+{
+    return fnmatch("etcd 3.[0-3].*", target->version, 0) == 0;
+}
+
 static void tell(struct reading *r, struct buf *out)
 {
     struct buf text = {.mem = r->why->mem};
@@ -237,6 +242,11 @@ int etcd_config_take(const struct settings *settings, struct target *target, boo
         take(&r, item->name,
              item->value != NULL ? server_flag_canonical(item->name, item->value, digits) : NULL,
              item->line);
+    }
+    if (settings->conflict != NULL && is_before_3_4(target)) {
+        buf_printf(&r.warnings, "%s\n", settings->conflict);
+    } else if (settings->conflict != NULL) {
+        buf_printf(why, "%s%s", r.refused++ > 0 ? "\n" : "", settings->conflict);
     }
     if (r.refused > 0 || !timeouts_fit(&r)) {
         return ERR_USAGE;

@@ -283,7 +283,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem,
     bool unmodified = false;
     settings_init(&config, mem);
     config.prefers_etcd = true;
-    config.needs_valid_unit = true;
+    config.needs_start = true;
     if (given->config_file != NULL &&
         etcd_config_read(&config, given->config_file, true, messages) != 0) {
         messages_blame(messages, "--config-file", 0);

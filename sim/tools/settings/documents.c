@@ -158,8 +158,14 @@ static void take_container(struct reading *r, const yaml_node_t *parent, const y
             s, node_line(base),
             "`extends` is not followed; give the output of `docker compose config`");
     }
+    const size_t first = s->variables.count;
     take_pairs(r, get(r, node, "env"), SETTING_VARIABLE);
     take_pairs(r, get(r, node, "environment"), SETTING_VARIABLE);
+    for (size_t i = first; i < s->variables.count; i++) {
+        /* Compose does not set a variable whose value is null. */
+        s->variables.items[i].scope =
+            *s->variables.items[i].value != '\0' ? SCOPE_SERVICE : SCOPE_UNKNOWN;
+    }
     file = file != NULL ? file : get(r, node, "envFrom");
     if (file != NULL) {
         s->wanted = (struct setting){
@@ -174,7 +180,7 @@ static void take_container(struct reading *r, const yaml_node_t *parent, const y
         note_variables(s, &words);
     }
     s->starts_etcd = s->starts_etcd || words.count == 0;
-    command_take(s, &words);
+    (void)command_take(s, &words, true);
     if (words.count > 0 && !s->starts_etcd && s->commands.count == 0) {
         buf_printf(&s->notes, "%s:%zu: the flags that %s gives to etcd are missing\n", s->path,
                    node_line(node), words.items[0].value);

@@ -51,6 +51,8 @@ void settings_flag(struct settings *s, const char *word, size_t line, enum setti
 /* Warns of a part of the present file that was not understood. It may be secret, and is not quoted.
  */
 void settings_note_ignored(struct settings *s, size_t line, const char *reason);
+/* Reports why etcd would not run: as a note, or with needs_start as settings_finish's error. */
+void settings_note_failure(struct settings *s, size_t line, const char *effect, const char *reason);
 void settings_imply_k3s(struct settings *s);
 
 /* command.c */
@@ -64,11 +66,49 @@ const char *command_value(struct settings *s, size_t variable);
 const char *command_last_value(struct settings *s, struct slice name);
 /* Adds the variable and returns true if the word is NAME=VALUE. */
 bool command_assigns(struct settings *s, const char *word, size_t line);
+
+/* invocation.c */
+/* Returns the name of a program or an image, without its directory and tag. */
+struct slice command_program(const char *word);
 /* True if the word is a path or an image of etcd. */
 bool command_names_etcd(const char *word);
 void command_note_image(struct settings *s, const char *image);
-/* Takes the flags if the words start etcd or k3s. */
-void command_take(struct settings *s, const struct setting_list *words);
+/* Also true for a binary with a version in its name, such as etcd-v3.4.23. */
+bool command_runs_etcd(const char *program);
+/* Takes the flags if the words start etcd or k3s. `is_argv`: no shell reads the words. Returns
+ * false if they start neither these nor a script of `sh -c`. */
+bool command_take(struct settings *s, const struct setting_list *words, bool is_argv);
+
+/* arguments.c */
+/* True for a word such as --name or -name=a with a flag of etcd. */
+bool argument_is_flag(struct settings *s, const char *word);
+/* True for a flag of etcd whose value is the next word. */
+bool argument_needs_value(struct settings *s, const char *word);
+/* True for any option without `=`. */
+bool argument_may_have_value(const char *word);
+/* True for a shell's operator or redirection. */
+bool argument_ends_command(const char *word);
+struct arguments {
+    const struct setting_list *words;
+    size_t first;
+    bool is_argv;   /* no shell reads the words */
+    bool is_direct; /* etcd itself gets them, and not a script that may change them */
+};
+void arguments_take(struct settings *s, struct arguments args);
+void arguments_take_of_k3s(struct settings *s, struct arguments args);
+
+/* environment.c */
+/* Applies `unset`, `env -u` and `env -i` if the word at this index is one of these programs. */
+void environment_remove(struct settings *s, const struct setting_list *words, size_t index);
+/* Reads the options of `docker run`, which are the words from `first` to before `end`. */
+void environment_enter_container(struct settings *s, const struct setting_list *words, size_t first,
+                                 size_t end);
+/* Reports a flag from s->list.items[first_flag] on that etcd also gets as a variable. The command
+ * itself has set those from s->variables.items[first_own] on. */
+void environment_check_flags(struct settings *s, size_t first_flag, size_t first_own,
+                             bool inherits);
+/* Turns the variables that reach etcd into flags. */
+void environment_take(struct settings *s);
 
 /* volumes.c: records the mounts among the first `count` words of `docker run`; the image follows.
  */

@@ -41,7 +41,13 @@ static bool read_variable(struct settings *s, struct slice key, const char *valu
         }
         buf_printf(&text, "%s%s", i > 0 ? " " : "", word);
     }
-    return command_assigns(s, buf_cstr(&text), line);
+    if (!command_assigns(s, buf_cstr(&text), line)) {
+        return false;
+    }
+    if (slice_starts_with(key, "export ")) {
+        s->variables.items[s->variables.count - 1].scope = SCOPE_EXPORTED;
+    }
+    return true;
 }
 
 const char *lines_read(struct settings *s, struct slice text, size_t line)

@@ -55,6 +55,16 @@ void settings_note_ignored(struct settings *s, size_t line, const char *reason)
     buf_printf(&s->notes, "%s:%zu: this is ignored: %s\n", s->path, line, reason);
 }
 
+void settings_note_failure(struct settings *s, size_t line, const char *effect, const char *reason)
+{
+    const char *text = text_printf(s->mem, "%s:%zu: %s: %s", s->path, line, effect, reason);
+    if (!s->needs_start) {
+        buf_printf(&s->notes, "%s\n", text);
+    } else if (s->failure == NULL) {
+        s->failure = text;
+    }
+}
+
 bool settings_is_flag(const char *name)
 {
     size_t i = 0;
@@ -256,24 +266,6 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     return 0;
 }
 
-static void take_variable(struct settings *s, size_t index)
-{
-    const struct setting *variable = &s->variables.items[index];
-    struct buf word = {.mem = s->mem};
-    if (!slice_starts_with(slice_str(variable->name), "ETCD_") || *variable->value == '\0' ||
-        *find(&s->variables, variable->name)->value == '\0') {
-        return;
-    }
-    for (const char *c = variable->name + strlen("ETCD_"); *c != '\0'; c++) {
-        buf_add_u8(&word, (uint8_t)(*c == '_'                ? '-'
-                                    : *c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a'
-                                                             : *c));
-    }
-    buf_printf(&word, "=%s", command_value(s, index));
-    s->path = variable->path;
-    settings_flag(s, buf_cstr(&word), variable->line, SETTING_VARIABLE);
-}
-
 static void keep_those_in_force(struct settings *s, enum setting_source least)
 {
     struct setting_list kept = {0};
@@ -286,8 +278,11 @@ static void keep_those_in_force(struct settings *s, enum setting_source least)
             struct setting *old = find(&kept, item->name);
             if (old != NULL && old->source != SETTING_IMPLIED && old->value != NULL &&
                 item->value != NULL && strcmp(old->value, item->value) != 0) {
-                buf_printf(&s->notes, "%s:%zu: %s overrides the value of %s:%zu\n", item->path,
-                           item->line, item->name, old->path, old->line);
+                buf_printf(&s->notes, "%s:%zu: %s overrides the value of %s:%zu%s\n", item->path,
+                           item->line, item->name, old->path, old->line,
+                           old->source == SETTING_VARIABLE && source == SETTING_FLAG
+                               ? "; etcd 3.4 and later exit if they get both"
+                               : "");
             }
             *(old != NULL ? old : ARRAY_PUSH(s->mem, kept)) = *item;
         }
@@ -316,11 +311,13 @@ static int take_all(struct settings *s, struct buf *why)
         s->path = command.path;
         const struct setting_list words =
             command_words(s, command_expand(s, command.value), command.line);
-        command_take(s, &words);
+        (void)command_take(s, &words, false);
     }
-    for (size_t i = 0; i < s->variables.count; i++) {
-        take_variable(s, i);
+    if (s->failure != NULL) {
+        buf_add_str(why, s->failure);
+        return ERR_USAGE;
     }
+    environment_take(s);
     if (s->list.count == SETTINGS_MAX || s->variables.count == SETTINGS_MAX ||
         s->commands.count == SETTINGS_MAX) {
         buf_printf(why, "%s: it has %d or more settings or commands", s->path, SETTINGS_MAX);

@@ -1,5 +1,6 @@
 /* Finds the files of systemd units in what operators paste: a file itself, the output of `systemctl
  * cat` or `systemctl show`, or a script that writes them. The lines keep their numbers. */
+#include "base/macros.h"
 #include "impl.h"
 
 #define SHOWN_COMMAND "ExecStart={ path="
@@ -276,10 +277,31 @@ static bool begins_unit(struct slice line)
            slice_starts_with(line, "ExecStart=");
 }
 
+/* True if a command other than a here-document may change a unit. */
+static bool changes_unit(struct settings *s, struct slice line)
+{
+    static const char *const writers[] = {"tee",   "sed",     "cp",   "mv",   "rm",
+                                          "ln",    "install", "curl", "wget", "perl",
+                                          "patch", "crudini", "dd"};
+    bool has_keys = text_find(line, "Environment") >= 0 || text_find(line, "ExecStart") >= 0 ||
+                    text_find(line, "set-environment") >= 0;
+    bool writes = slice_find(line, '>') >= 0;
+    bool has_file = false;
+    for (struct slice rest = line; rest.len > 0;) {
+        const char *word = text_copy_slice(s->mem, text_word(&rest));
+        writes |= text_is_among(word, writers, COUNT(writers));
+        has_keys |= strcmp(word, "edit") == 0 && text_find(line, "systemctl") >= 0;
+        has_file |= strchr(word, '/') != NULL &&
+                    (strstr(word, ".service") != NULL || strstr(word, "systemd/system") != NULL);
+    }
+    return !is_comment(line) && (has_keys || (writes && has_file));
+}
+
 /* Returns false if no here-document has a unit. */
 static bool add_written(struct settings *s, struct slice text)
 {
     const size_t before = s->unit_files.count;
+    struct buf unread = {.mem = s->mem};
     for (size_t number = 1; text.len > 0 && s->unit_files.count <= UNIT_FILES_MAX; number++) {
         const struct slice command = text_trim(text_line(&text));
         if (s->unit_files.count == before && begins_unit(command)) {
@@ -288,6 +310,12 @@ static bool add_written(struct settings *s, struct slice text)
         const struct here_document here = here_document_in(s, command);
         const size_t first = number + 1;
         struct buf body = {.mem = s->mem};
+        if (here.end.len == 0 && changes_unit(s, command)) {
+            buf_printf(&unread,
+                       "%s:%zu: this is ignored: only units in here-documents are read; give the "
+                       "output of `systemctl cat`\n",
+                       s->path, number);
+        }
         while (here.end.len > 0 && text.len > 0) {
             const struct slice line = text_line(&text);
             number++;
@@ -299,7 +327,41 @@ static bool add_written(struct settings *s, struct slice text)
         add_body(s, &here, buf_slice(&body), first, number);
         buf_fini(&body);
     }
+    buf_add_str(&s->notes, s->unit_files.count > before ? buf_cstr(&unread) : "");
     return s->unit_files.count > before;
+}
+
+/* Templates -------------------------------------------------------------------------------------*/
+
+/* `${NAME}` is also systemd's syntax, so it marks no template in a file with a unit's name. */
+static bool is_template(const char *path, struct slice text)
+{
+    static const char *const endings[] = {".tpl", ".tmpl", ".tftpl", ".template", ".j2", ".in"};
+    const char *ending = strrchr(path, '.');
+    const bool is_installed = text_ends_with(path, ".service") || text_ends_with(path, ".conf");
+    return (ending != NULL && text_is_among(ending, endings, COUNT(endings))) ||
+           text_find(text, "{{") >= 0 ||
+           (!is_installed && text_find(text, "${") >= 0 && text_find(text, "\\\\\n") >= 0);
+}
+
+/* Many tools that fill in a template turn `\\` into `\`. */
+static struct slice with_single_backslashes(struct settings *s, struct slice text)
+{
+    struct buf out = {.mem = s->mem};
+    bool is_noted = false;
+    for (size_t number = 1; text.len > 0; number++) {
+        const struct slice line = text_line(&text);
+        const bool is_doubled = slice_ends_with(line, "\\\\");
+        if (is_doubled && !is_noted) {
+            buf_printf(&s->notes,
+                       "%s:%zu: \\\\ is read as \\ in this template; systemd needs a single one\n",
+                       s->path, number);
+            is_noted = true;
+        }
+        buf_add(&out, line.ptr, line.len - (is_doubled ? 1 : 0));
+        buf_add_u8(&out, '\n');
+    }
+    return buf_slice(&out);
 }
 
 void unit_files_add(struct settings *s, struct slice text)
@@ -308,8 +370,11 @@ void unit_files_add(struct settings *s, struct slice text)
     if (text_find(text, SHOWN_COMMAND) >= 0) {
         add_shown(s, text);
     } else if (!add_written(s, text) && !add_listed(s, plain)) {
+        struct systemd_file *file = &add(s, s->path, plain, 1)->content;
         /* A file that lies among the drop-ins is one, and not an excerpt. */
-        add(s, s->path, plain, 1)->content.may_be_fragment = !is_name_of_drop_in(s->path);
+        file->may_be_fragment = !is_name_of_drop_in(s->path);
+        file->is_template = is_template(s->path, plain);
+        file->text = file->is_template ? with_single_backslashes(s, plain) : plain;
     }
     if (s->launcher == LAUNCHER_UNKNOWN) {
         s->launcher = LAUNCHER_SYSTEMD;

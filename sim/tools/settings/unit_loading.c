@@ -41,7 +41,7 @@ static bool are_same_unit(const char *a, const char *b)
 bool unit_starts_etcd(const struct systemd_unit *unit)
 {
     ARRAY_EACH (command, unit->commands[SYSTEMD_START]) {
-        if (command_names_etcd(command->program.text)) {
+        if (command_runs_etcd(command->program.text)) {
             return true;
         }
     }

@@ -143,7 +143,8 @@ static void push(struct settings *s, const struct systemd_variable *variable)
                   (struct setting){.name = variable->name,
                                    .value = variable->value,
                                    .line = variable->place.line,
-                                   .is_literal = true});
+                                   .is_literal = true,
+                                   .scope = SCOPE_SERVICE});
 }
 
 static void remove_unset(struct settings *s, const struct systemd_unit *unit, size_t first)
@@ -172,6 +173,11 @@ void unit_variables_take(struct settings *s, struct systemd_unit *unit,
                          const struct setting_list *others)
 {
     const size_t first = s->variables.count;
+    for (size_t i = 0; i < first; i++) {
+        if (s->variables.items[i].scope == SCOPE_SERVICE) {
+            s->variables.items[i].scope = SCOPE_UNKNOWN; /* it belongs to another unit */
+        }
+    }
     match_files(s, &unit->variable_files);
     read_files(s, unit);
     decide_on_others(s, unit);

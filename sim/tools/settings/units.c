@@ -8,20 +8,13 @@
 struct taking {
     struct settings *s;
     const struct systemd_unit *unit;
-    struct buf *why;
-    int err;
 };
 
-/* Reports why etcd would not run. */
 static void report_failure(struct taking *t, struct systemd_place place, const char *effect,
                            const char *reason)
 {
-    if (!t->s->needs_valid_unit) {
-        buf_printf(&t->s->notes, "%s:%zu: %s: %s\n", place.path, place.line, effect, reason);
-    } else if (t->err == 0) {
-        buf_printf(t->why, "%s:%zu: %s: %s", place.path, place.line, effect, reason);
-        t->err = ERR_USAGE;
-    }
+    t->s->path = place.path;
+    settings_note_failure(t->s, place.line, effect, reason);
 }
 
 /* A specifier that is not known stays in its value, which matters only if etcd rejects that. */
@@ -82,7 +75,7 @@ static bool is_stray(struct taking *t, const struct systemd_words *args, size_t 
 static void take_command(struct taking *t, const struct systemd_command *command)
 {
     struct settings *s = t->s;
-    const bool is_of_etcd = command_names_etcd(command->program.text);
+    const bool is_of_etcd = command_runs_etcd(command->program.text);
     struct systemd_words args = {0};
     struct setting_list words = {0};
     if (!systemd_command_expand(s->mem, command, (struct systemd_expansion){value_of, t}, &args)) {
@@ -93,8 +86,13 @@ static void take_command(struct taking *t, const struct systemd_command *command
     s->path = command->program.place.path;
     *ARRAY_PUSH(s->mem, words) =
         (struct setting){.value = command->program.text, .line = command->program.place.line};
-    for (size_t i = 1; i < args.count && !is_stray(t, &args, i, is_of_etcd); i++) {
+    bool has_ended = false;
+    for (size_t i = 1; i < args.count && !has_ended; i++) {
         const struct systemd_word *arg = &args.items[i];
+        has_ended = is_stray(t, &args, i, is_of_etcd);
+        if (has_ended && is_of_etcd) {
+            break; /* Behind a wrapper, command_take finds out whether etcd gets the word. */
+        }
         const char *dollar = strchr(arg->text, '$');
         if (is_of_etcd && dollar != NULL && dollar > arg->text &&
             isalpha((unsigned char)dollar[1])) {
@@ -103,7 +101,10 @@ static void take_command(struct taking *t, const struct systemd_command *command
         }
         *ARRAY_PUSH(s->mem, words) = (struct setting){.value = arg->text, .line = arg->place.line};
     }
-    command_take(s, &words);
+    if (!command_take(s, &words, true)) {
+        buf_printf(&s->notes, "%s:%zu: the flags that %s gives to etcd are missing\n", s->path,
+                   command->program.place.line, command->program.text);
+    }
 }
 
 /* A fragment whose variables are all reset or ignored leaves etcd with its defaults. */
@@ -138,7 +139,7 @@ int units_take(struct settings *s, struct buf *why)
     }
     const struct unit_list units = units_load(s);
     const struct setting_list others = s->variables;
-    struct taking t = {.s = s, .why = why};
+    struct taking t = {.s = s};
     bool has_etcd = false;
     s->variables = (struct setting_list){0};
     s->starts_etcd |= mentions_variables(s);
@@ -160,5 +161,5 @@ int units_take(struct settings *s, struct buf *why)
         }
     }
     remove_commands(s);
-    return t.err;
+    return 0;
 }

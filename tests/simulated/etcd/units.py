@@ -1,6 +1,7 @@
 """systemd units as the input of --config-file and of the checkup: units.py QUORATE [TEST]."""
 import json
 import pathlib
+import re
 import sys
 import unittest
 
@@ -35,7 +36,7 @@ class Case(BaseCase):
             result = json.loads(said)
             self.assertEqual(result["cluster"]["flags"].get("snapshot-count"), count and str(count))
             warnings = [note["text"] for note in result["inputs"]
-                        if note["source"] == "warning" and " overrides the value " not in note["text"]]
+                        if note["source"] == "warning" and not re.search(" overrides the value |is simulated", note["text"])]
             self.assertEqual(len(warnings), len(notes), warnings)
             for note in notes:
                 self.assertIn(note, "\n".join(warnings))
@@ -65,6 +66,77 @@ class Verdicts(Case):
                              ("Environment=N=9 MORE=--max-txn-ops=${N}", ":2: max-txn-ops: its value has an unresolved"),
                              ("Environment=N=9\nExecStart=\nExecStart=etcd --max-txn-ops=$N", ":7: max-txn-ops")):
             self.assertIn(cause, self.run_with(lines, INVALID))
+
+    def test_a_stray_argument_or_a_flag_that_is_also_a_variable_is_refused(self):
+        self.assertIn(':6: etcd does not start: its argument ">>" is no flag',
+                      self.run_with("ExecStart=\nExecStart=etcd >> /var/log/etcd.log", INVALID))
+        self.assertIn(":2: etcd 3.4 and later do not start with both --max-txn-ops and ETCD_MAX_TXN_OPS",
+                      self.run_with("Environment=MORE=--max-txn-ops=128", INVALID))
+
+    def test_a_flag_behind_a_wrapper_decides_the_verdict(self):
+        self.run_with("Environment=\nExecStart=\nExecStart=/usr/bin/ionice -c2 -n0 /usr/bin/etcd --max-txn-ops=1", UNMET)
+
+
+class Commands(Case):
+    def start(self, count, command, *notes, variables="A=1"):
+        self.expect(count, f"[Service]\nEnvironment={variables}\nExecStart={command}\n", *notes)
+
+    def test_wrappers_and_other_names(self):
+        for program in ("ionice -c2 -n0 /usr/bin/etcd", "nice -n -10 etcd --name a", "/opt/etcd-v3.4.23",
+                        "env B=1 nice -5 /opt/etcd_3.5.9 --data-dir /var/lib/etcd", "sudo -u etcd /usr/bin/etcd",
+                        "sh -c 'exec ionice -n0 etcd --snapshot-count 2' ", "docker run --rm quay.io/coreos/etcd",
+                        "rkt run coreos.com/etcd:v3.4.23 --"):
+            self.start(2, program + " --snapshot-count 2")
+        self.start(2, "/opt/kv --name a --snapshot-count=2", "/opt/kv is not known as etcd; its flags are taken")
+        for command in "/opt/start.sh --log-level info", "etcdutl snapshot restore a --initial-cluster a=b":
+            self.start(1, command, "gives to etcd are missing", variables="ETCD_SNAPSHOT_COUNT=1")
+
+    def test_arguments_that_etcd_rejects(self):
+        for program in "etcd", "nice -n -10 /usr/bin/etcd", "docker run etcd:v3.4.23":
+            start = program + " --snapshot-count=2 "
+            self.start(2, start + "--pre-vote true", "does not start: a boolean flag takes no separate value")
+            self.start(2, start + "\\\nRestart=always", ':4: etcd does not start: its argument "Restart=always"')
+        for rest, cause in (("2>&1", "no shell"), ("${A}", "an empty"), ("--name", "has no value"),
+                            ("--pre-vote on", '"on" is no flag'), ("-- --max-wals=1", "is no flag")):
+            self.start(2, "etcd --snapshot-count=2 " + rest, cause, variables="A=")
+        self.start(None, "etcd --name $A --snapshot-count=2", "--name takes the next word", variables="A=")
+        self.expect(None, {"start.sh": "etcd --pre-vote false\n"}, "write --pre-vote=false")
+        self.expect(None, {"pod": "containers: [{image: etcd, command: [etcd, a]}]"}, "etcd does not start")
+
+    def test_arguments_that_may_not_reach_etcd(self):
+        self.start(2, "sh -c 'etcd --snapshot-count=2 >> log 2>&1'")
+        self.start(2, "etcd --snapshot-count=2 ...", "is left out")
+        self.start(2, "etcd --name <the name> --snapshot-count=2", "is left out")
+        self.start(2, "/usr/lib/coreos/etcd-wrapper a --snapshot-count=2", "is left out")
+
+    def test_a_flag_that_is_also_a_variable(self):
+        both = "do not start with both --name and ETCD_NAME"
+        for command in "etcd --name a", "nice -1 /bin/etcd --name a", "sh -c 'etcd --name a'", "docker run -e ETCD_NAME etcd:3.5.1 --name a":
+            self.start(None, command, both, variables="ETCD_NAME=a")
+        self.start(None, "etcd --name a", both, variables="ETCD_NAME=")
+        for command in ("env -u ETCD_NAME etcd --name a", "env -i /bin/etcd --name a", "sudo etcd --name a", "etcd-wrapper --name a",
+                        "sh -c 'unset ETCD_NAME; etcd --name a'", "docker run etcd:3.5.1 --name ${ETCD_NAME}",
+                        "docker run etcd:3.5.1 sh -c 'etcd --name a'"):
+            self.start(None, command, variables="ETCD_NAME=a")
+        self.expect(None, {"start.sh": "ETCD_NAME=a\netcd --name $ETCD_NAME\n"})
+        self.expect(None, {"start.sh": "export ETCD_NAME=a\netcd --name $ETCD_NAME\n"}, both)
+        self.expect(None, {"pod": "containers: [{image: etcd, args: [--name=a], env: [{name: ETCD_NAME, value: a}]}]"}, both)
+
+    def test_only_passed_variables_enter_a_container(self):
+        name, image = "ETCD_SNAPSHOT_COUNT", " quay.io/coreos/etcd:v3.4.23 etcd --name a"
+        for option in "-e ", "-e", "-e=", "--env ", "--env=", "-de ":
+            self.start(2, f"docker run {option}{name}=2{image}", variables=f"{name}=1")
+        for option in f"-e {name}", f"--env={name}", "-e ETCD_*", "--env-host":
+            self.start(1, f"podman run {option}{image}", variables=f"{name}=1")
+        self.start(1, "/usr/lib/coreos/etcd-wrapper", variables=f"{name}=1")
+        self.start(1, "docker run $OPTIONS" + image, "assumed to enter", variables=f"{name}=1")
+        self.start(None, "docker run" + image, "does not enter the container", variables=f"{name}=1")
+        self.start(None, f"docker run -e {name}{image}", "no given file has its value")
+        self.start(None, "docker run --env-file /etc/a" + image, "the settings in /etc/a are missing")
+        unit = "[Service]\nEnvironmentFile=/etc/b\nExecStart=docker run {} --env-file=/etc/a" + image
+        self.expect(2, {"etcd.service": unit.format(""), "a": f"{name}=2", "b": f"{name}=3"})
+        self.expect(4, {"etcd.service": unit.format(f"-e {name}=4"), "a": f"{name}=2", "b": "A=1"})
+        self.expect(2, {"start.sh": f"cat >a <<EOF\n{name}=2\nEOF\ndocker run --env-file a{image}\n"})
 
 
 class Forms(Case):
@@ -101,6 +173,18 @@ class Forms(Case):
         self.expect(2, script(UNIT, "cat >etcd.service.d/a.conf", DROP_IN))
         self.expect(1, script(UNIT, "cat >etcd.service.d/a.conf", FIX), "setup:7: this is ignored")
         self.expect(None, script(UNIT, "cat >etcd.service", "[Service]\nExecStart=/usr/bin/etcd\n"))
+
+    def test_a_script_that_changes_a_unit_in_another_way_gets_a_warning(self):
+        for command in (r"printf '[Service]\nEnvironment=A=1\n' | tee $file", "sed -i s/2/3/ /etc/systemd/system/etcd.service",
+                        "cp fix.conf /etc/systemd/system/etcd.service.d/"):
+            self.expect(2, {"setup": HERE_DOCUMENT + command}, "setup:9: this is ignored")
+        self.expect(2, {"setup": HERE_DOCUMENT + "mkdir /etc/systemd/system/etcd.service.d\nsystemctl start etcd.service >log"})
+
+    def test_a_template_may_double_its_backslashes(self):
+        unit = "[Service]\nExecStart=etcd --name {} \\\\\n --snapshot-count 2\n"
+        for name, value in ("etcd.service.tpl", "a"), ("etcd.service", "{{ name }}"), ("pasted", "${name}"):
+            self.expect(2, {name: unit.format(value)}, r":2: \\ is read as \ in this template")
+        self.expect(None, unit.format("${name}"), "etcd does not start", ":3: this is ignored")
 
     def test_a_drop_in_without_a_section_has_no_effect(self):
         self.expect(1, {"etcd.service": UNIT, "etcd.service.d/a.conf": FIX}, "a.conf:1: this is ignored")
@@ -146,7 +230,7 @@ class Forms(Case):
         unit = UNIT + "EnvironmentFile=/etc/default/%p\n"
         two, three = "ETCD_SNAPSHOT_COUNT=2\n", "ETCD_SNAPSHOT_COUNT=3\n"
         self.expect(2, {"etcd": two, "etcd.service": unit + FIX.replace("2", "3")})
-        self.expect(2, {"etcd.service": unit, "saved": 'MORE="--max-snapshots=3\n --snapshot-count=2"\n'})
+        self.expect(2, {"etcd.service": unit, "saved": 'MORE="--max-snapshots=3\n --snapshot-count=2"\n'}, "both --snapshot-count")
         self.expect(2, {"etcd.service": unit + "EnvironmentFile=-/etc/b", "b": two, "etcd": three})
         self.expect(2, {"etcd.service": UNIT + "EnvironmentFile=/etc/*.env", "b.env": two, "a.env": three})
         self.expect(2, {"etcd.service": unit + "EnvironmentFile=/etc/b", "etcd": two}, ":5: the settings in /etc/b")

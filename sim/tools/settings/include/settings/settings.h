@@ -16,6 +16,15 @@ enum setting_source {
     SETTING_KEY /* of etcd's configuration file */
 };
 
+/* What the files show about the way of a variable to etcd. */
+enum variable_scope {
+    SCOPE_UNKNOWN,   /* a shell has it, and may export it */
+    SCOPE_EXPORTED,  /* for the later lines of its script */
+    SCOPE_SERVICE,   /* a unit or a manifest gives it to its command */
+    SCOPE_CONTAINER, /* `docker run` passes it on */
+    SCOPE_REMOVED    /* by `unset` or `env` */
+};
+
 struct setting {
     const char *name;  /* as a flag, without dashes */
     const char *value; /* NULL: a map or a nested list */
@@ -23,6 +32,7 @@ struct setting {
     size_t line;
     enum setting_source source;
     bool is_literal; /* of a variable: no shell expands its value */
+    enum variable_scope scope;
 };
 
 struct setting_list {
@@ -68,9 +78,13 @@ struct settings {
     const char *unit_path; /* with LAUNCHER_SYSTEMD: the first unit file, or else a drop-in */
     /* The caller sets this if a file that could be etcd's own is to be read as that. */
     bool prefers_etcd;
-    /* The caller sets this if a unit with which etcd would not start is an error, not a note. */
-    bool needs_valid_unit;
+    /* The caller sets this if files with which etcd would not start are an error, not a note. */
+    bool needs_start;
+    /* With needs_start: why only an etcd before 3.4 would start; NULL: there is no such reason. */
+    const char *conflict;
     /* The following fields are private. */
+    const char *failure;  /* with needs_start: the first reason why no etcd would start */
+    bool hides_variables; /* etcd gets only those of SCOPE_CONTAINER */
     ARRAY(struct unit_source) unit_files;
     ARRAY(struct variable_file) variable_files;
     struct setting_list variables;

@@ -182,11 +182,17 @@ void call_step_begin(struct timeline *t, size_t index)
 
 void call_step_late(struct timeline *t, size_t index)
 {
-    if (t->s->steps[index].action.call.within_ns == 0 && steps_are_due(t)) {
+    const struct step *step = &t->s->steps[index];
+    if (step->action.call.within_ns == 0 && steps_are_due(t)) {
         engine_set(t->engine, &t->steps[index].late, journal_now(t->journal) + PATIENCE_NS);
-    } else {
-        call_step_end(t, index);
+        return;
     }
+    /* call_steps_end lists only the steps that have never hit. */
+    if (step->trigger.kind == TRIGGER_EVERY || step->trigger.each) {
+        step_not_done(t, index, NOT_DONE_SKIPPED,
+                      "gave up once, because no such call came in time");
+    }
+    call_step_end(t, index);
 }
 
 /* Returns false if the step was not armed. */

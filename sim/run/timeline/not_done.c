@@ -12,8 +12,10 @@ struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_k
     if (is_known || (index >= t->journal->given->step_count && !step->is_literal)) {
         return NULL;
     }
-    /* A recorded file may skip its steps. */
-    kind = kind == NOT_DONE_SKIPPED && step->drawn ? NOT_DONE_LIMITED : kind;
+    /* A recorded file may skip its steps. A test only learns that its fault at a call is armed, so
+     * it would pass without that fault. */
+    const bool may_skip = step->drawn && !(step->is_asked && step->action.kind == ACTION_CALL);
+    kind = kind == NOT_DONE_SKIPPED && may_skip ? NOT_DONE_LIMITED : kind;
     struct not_done *entry = journal_not_done(
         t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,
         text_printf(t->journal->mem, "%s\"%s\" %s", step->is_literal ? "the requested step " : "",

@@ -168,6 +168,10 @@ class Missing(Calls):
             self.run_app("put a", f"at: 0s, lose-request: {{{call}}}", "ctl: put c 1", code=UNDECIDED)
             self.assertRegex(" ".join(self.said.split()), f"never happened: [a-z ]*{why}")
 
+    def test_a_recurring_step_with_a_limit_has_to_hit_each_time(self):
+        self.run_app("sleep 3; put a", "every: 2500ms, lose-request: {within: 1s}", until=7, code=UNDECIDED)
+        self.assertIn("gave up once", " ".join(self.said.split()))
+
     def test_also_in_a_recording_and_without_until(self):
         file = self.write_scenario("members: 1\napps: {w: {}}\nfrom: {seed: 1}", "lose-response: {key: b}")
         self.quorate("run", file, "--app", "w=etcdctl put a 1; sleep 999", code=UNDECIDED)
@@ -222,10 +226,13 @@ class Control(Case):
             etcdctl --command-timeout=1m put b 1 & sleep 1
             ask 200 '' undo-all
             wait $!
-            ask 200 armed 'lose-request: {key: c}'
-            ask 200 '' undo-all
             etcdctl put c 1""")
-        self.assertRegex(" ".join(said.split()), '"lose the request of the next call of c" never happened')
+        self.assertIn("drops the response to DeleteRange of a", said)
+
+    def test_a_test_whose_call_never_comes_does_not_pass(self):
+        for rest, code in ("", UNDECIDED), ("ask 200 '' undo-all; etcdctl put c 1", UNDECIDED), ("exit 1", UNMET):
+            said = script(self, f"ask 200 armed 'lose-request: {{key: c}}'; etcdctl put a 1; {rest}", code=code)
+            self.assertIn('"lose the request of the next call of c" never happened', " ".join(said.split()))
 
 
 if __name__ == "__main__":

@@ -446,8 +446,8 @@ void pipe_lose_power(struct pipe *pipe);
 void pipe_finish(struct pipe *pipe, bool cut);
 void pipe_resume_reading(struct pipe *pipe);
 void pipe_send(struct pipe *pipe);
-/* Sets the event for the first segment, if it can arrive. */
 bool pipe_is_held(const struct pipe *pipe);
+/* Sets the event for the first segment, if it can arrive. */
 void pipe_schedule(struct pipe *pipe);
 /* Sends the bytes that were written to this pipe in the running turn. */
 void pipe_flush(struct pipe *pipe);

@@ -200,12 +200,35 @@ static void note_exemptions(struct journal *journal, const struct holding_check 
     }
 }
 
+/* A standby that would not watch as the leader shows that only in a term of its own. */
+static void note_lone_leader(struct journal *journal, const struct holding_check *check)
+{
+    uint64_t leaders = 0;
+    ARRAY_EACH (e, journal->instance_events) {
+        if (e->state == INSTANCE_LEADING && e->instance - check->app->first < check->app->count) {
+            leaders |= bit(e->instance);
+        }
+    }
+    if (check->app->count > 1 && __builtin_popcountll(leaders) == 1) {
+        const char *text = text_printf(
+            journal->mem,
+            "only %s has led, so `%s` was not checked after a takeover; stop the leader in a "
+            "step, or declare its leased key with `final-outage: true`",
+            journal->instances[__builtin_ctzll(leaders)].name,
+            holding_text(&check->holding, journal->mem));
+        journal_add_caveat(journal, CAVEAT_APPLICATION, text, 1);
+    }
+}
+
 static void note_held(struct journal *journal, const struct holding_check *check)
 {
     const char *what = holding_text(&check->holding, journal->mem);
     const bool was_lost = check->app->has_final_outage || siblings_of(journal, check).losers > 0;
     rule_held(journal, RULE_APPLICATION_HOLDS);
     note_exemptions(journal, check);
+    if (check->holding.is_of_leader) {
+        note_lone_leader(journal, check);
+    }
     if (check->outlasted_outage) {
         fail_untested(journal, check, "its lease did not expire in the final outage",
                       "use a shorter TTL, or raise `settle` above it");

@@ -100,6 +100,12 @@ class Flaws(Case):
                            ("1+", "w has 0 instances with a watch of /jobs/ instead of at least 1")):
             self.assertIn(text, self.said("run", *self.controller("blind"), "--holds", line("watch", role), code=7))
 
+    def test_a_run_without_a_takeover_says_so(self):
+        for flaw, step, warns in ("blind", "at: 5s, crash: w.2, for: 1s", True), ("", TAKEOVER, False):
+            file, *app = self.controller(flaw, steps=[step])
+            (self.dir / file).write_text((self.dir / file).read_text().replace("final-outage: true, ", ""))
+            self.assertEqual("only w.1 has led" in self.said("run", file, *app, "--holds", "watch-by-leader=/jobs/"), warns)
+
     def test_some_instance_has_to_lead(self):
         said = self.said("run", *self.controller("retiring", SIGNS + ", holds: {mirror: {/jobs/: leader}}"), code=7)
         self.assertIn("w has had no leader to watch /jobs/ since", said)

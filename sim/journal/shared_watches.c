@@ -23,13 +23,19 @@ static bool has_watch(enum holding_state state)
     return state != HOLDING_NEVER_HELD && state != HOLDING_LOST;
 }
 
-/* The final outage may still repair an outdated mirror, so any other flaw comes first. */
+/* The final outage may still repair an outdated mirror, so any other flaw comes first. The
+ * exemptions of both are kept. */
 static void keep_worse(struct holding_status *worst, const struct holding_status *status)
 {
+    struct holding_exemptions exempted = worst->exempted;
+    exempted.closed = exempted.closed != NULL ? exempted.closed : status->exempted.closed;
+    exempted.renamed = exempted.renamed != NULL ? exempted.renamed : status->exempted.renamed;
+    exempted.has_won |= status->exempted.has_won;
     if (worst->state == HOLDING_HELD ||
         (worst->state == HOLDING_OUTDATED && status->state != HOLDING_HELD)) {
         *worst = *status;
     }
+    worst->exempted = exempted;
 }
 
 static struct holding_status status_without_leader(const struct journal *journal,
@@ -257,7 +263,7 @@ bool watch_is_declared_shared(const struct journal *journal, const struct app_sp
     ARRAY_EACH (item, journal->holding_checks) {
         const struct holding_check *check = *item;
         if (check->app == app && holding_is_shared_watch(&check->holding) &&
-            (key_span_has(check->span, span.begin) || key_span_has(span, check->span.begin))) {
+            key_span_covers(check->span, span)) {
             return true;
         }
     }

@@ -34,7 +34,7 @@ bool watchers_were_leaders(const struct journal *journal, const struct app_spec 
  * `leads`, one of those has to lead, and this instance must not. */
 bool watch_is_handed_over(const struct journal *journal, const struct app_spec *app,
                           size_t instance, struct key_span span);
-/* True if `holds` says which of the instances have to watch keys of the span. */
+/* True if `holds` says which of the instances have to watch the whole span. */
 bool watch_is_declared_shared(const struct journal *journal, const struct app_spec *app,
                               struct key_span span);
 

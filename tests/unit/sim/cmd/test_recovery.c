@@ -279,6 +279,11 @@ static void test_a_part_of_a_prefix_may_be_closed_before_a_fault(void **state)
     EXEMPTED(EXEMPTION_WATCH_CLOSED);
     assert_int_equal(run("run t.yaml --app w='bash w.sh 6'"), 7);
     BEYOND(EXEMPTION_WATCH_CLOSED);
+    /* With a count, the exemption is reported although the last instance does not need it. */
+    write_scenario("instances: 2, holds: {watch: {a: 2}}", "{at: 4s, crash: n3, for: 1s}", "");
+    write_file("w.sh", KEEPS_A1 "[ $QUORATE_INSTANCE = 1 ] && timeout 2 quoratectl watch a2; wait");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh'"), 0);
+    assert_says("no longer watches a2");
 }
 
 #define RESTORE(name, more)                                                               \
@@ -373,7 +378,10 @@ static void test_holds_decides_which_instances_need_a_watch(void **state)
     pass_with("bash w.sh 0", EXEMPTION_WATCH_SHARED);
     EXEMPTED(EXEMPTION_WATCH_SHARED);
     write_scenario("instances: 2, holds: {watch: {b: 1}}", CRASH, "");
-    assert_undecided("[ $QUORATE_INSTANCE = 2 ] && exec quoratectl watch b\n" WATCH_ONCE
+    /* w.1 loses its watch from a to c, which has more keys than the declared prefix. */
+    assert_undecided("[ $QUORATE_INSTANCE = 2 ] && exec quoratectl watch b\n"
+                     "curl -sN $ETCDCTL_ENDPOINTS/v3/watch "
+                     "-d '{\"create_request\": {\"key\": \"YQ==\", \"range_end\": \"Yw==\"}}'"
                      "; while sleep 30; do " GET "; done",
                      "w.1 was not seen to recover");
     BEYOND(EXEMPTION_WATCH_SHARED);

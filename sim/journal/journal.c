@@ -113,14 +113,14 @@ static bool follows_from_applications(const struct journal *journal, enum caveat
            has_other_clients(journal);
 }
 
-void journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
-                        size_t count)
+struct caveat *journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
+                                  size_t count)
 {
     for (size_t i = 0; i < journal->caveats.count; i++) {
         struct caveat *known = &journal->caveats.items[i];
         if (known->kind == kind && strcmp(known->text, text) == 0) {
             known->count += count;
-            return;
+            return known;
         }
     }
     *PUSH(journal, journal->caveats) =
@@ -128,6 +128,7 @@ void journal_add_caveat(struct journal *journal, enum caveat_kind kind, const ch
                         .text = text,
                         .count = count,
                         .is_routine = follows_from_applications(journal, kind)};
+    return &journal->caveats.items[journal->caveats.count - 1];
 }
 
 void journal_add_pod_event(struct journal *journal, struct pod_event event)

@@ -77,7 +77,8 @@ static void add_caveat(struct journal *journal, enum exemption_name exemption, c
         return;
     }
     enum caveat_kind kind = exemption_at(exemption)->caveat;
-    journal_add_caveat(journal, kind, text != NULL ? text : caveat_words(kind), count);
+    journal_add_caveat(journal, kind, text != NULL ? text : caveat_words(kind), count)->exemption =
+        exemption;
 }
 
 void rule_exempted_as(struct journal *journal, enum rule_name rule, enum exemption_name exemption,

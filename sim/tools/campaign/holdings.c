@@ -12,6 +12,7 @@
 enum {
     LINE_ALL_HELD = 'H',
     LINE_WARNING = 'w',
+    LINE_NEVER_LOST = 'u', /* the warning that no fault took a holding away */
     LINE_APPLICATION = 'a',
     LINE_NEEDS_NAME = 'n',
     LINE_NO_CHECK = 'c',
@@ -54,8 +55,9 @@ void holdings_pack(const struct journal *journal, struct buf *out)
     }
     ARRAY_EACH (caveat, journal->caveats) {
         if (caveat->kind == CAVEAT_APPLICATION) {
-            buf_printf(out, "%c%.*s\n", LINE_WARNING, (int)strcspn(caveat->text, "\n"),
-                       caveat->text);
+            buf_printf(out, "%c%.*s\n",
+                       caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING,
+                       (int)strcspn(caveat->text, "\n"), caveat->text);
         }
     }
     ARRAY_EACH (item, journal->holding_notes) {
@@ -132,14 +134,6 @@ static void add_line(struct holding_sum *sum, uint64_t seed, const char *line, s
     }
 }
 
-/* Most cases of a table take nothing away, and need not: its outage does. */
-static void take_warning(struct campaign *c, uint64_t seed, const char *text)
-{
-    if (c->tabled.count == 0 || !slice_starts_with(slice_str(text), "no fault took ")) {
-        add_warning(sums_of(c), seed, text);
-    }
-}
-
 void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
 {
     struct holding_sum *sum = NULL;
@@ -152,7 +146,12 @@ void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
         } else if (*buf_cstr(&line) == LINE_ALL_HELD) {
             sums_of(c)->runs_all_held++;
         } else if (*buf_cstr(&line) == LINE_WARNING) {
-            take_warning(c, seed, buf_cstr(&line) + 1);
+            add_warning(sums_of(c), seed, buf_cstr(&line) + 1);
+        } else if (*buf_cstr(&line) == LINE_NEVER_LOST) {
+            /* Most cases of a table take nothing away, and need not: its outage does. */
+            if (c->tabled.count == 0) {
+                add_warning(sums_of(c), seed, buf_cstr(&line) + 1);
+            }
         } else if (sum != NULL) {
             add_line(sum, seed, buf_cstr(&line), c->holdings->mem);
         }

@@ -307,9 +307,10 @@ struct fault *journal_add_fault(struct journal *journal, const char *label, cons
                                 const char *target);
 /* Returns INT64_MAX if the timeline had no fault. */
 int64_t journal_first_fault_ns(const struct journal *journal);
-/* Equal caveats are counted. The text must live as long as the run. */
-void journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
-                        size_t count);
+/* Equal caveats are counted. The text must live as long as the run. The result is valid until the
+ * next caveat. */
+struct caveat *journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
+                                  size_t count);
 size_t journal_add_op(struct journal *journal, struct op op);
 void journal_end_op(struct journal *journal, size_t index, enum load_outcome outcome,
                     const char *result);

@@ -69,6 +69,7 @@ struct caveat {
     size_t count;            /* how often it applied */
     bool is_routine;         /* every run with an application has it, so only --verbose prints it */
     const char *skip_reason; /* of the skipped checkers that it lists; otherwise NULL */
+    unsigned exemption;      /* the enum exemption_name that has added it; 0: none */
 };
 
 /* True for the kinds that outputs show in the list of what was not done. */

@@ -6,8 +6,8 @@ import re
 import sqlite3
 import unittest
 
+import runs
 from control import script
-from runs import Case
 from support.case import UNDECIDED, UNMET
 
 # `put KEY` and `get KEY` print their result. `watch KEY` prints what arrives, and `renew` three renewals of a lease.
@@ -33,9 +33,11 @@ renew() {
 }
 """
 GET = 'get() { echo $1 is $(etcdctl get $1 --print-value-only | grep . || echo absent); }\n'
+TLS = "tls: true\n"
+ON_ETCD = "--on", "sim:etcd"
 
 
-class Calls(Case):
+class Case(runs.Case):
     client, head, options = GRPC, "", ()
 
     def run_app(self, text, *steps, apps="w: {recovery-check: false}", more="", until=12, code=0):
@@ -46,7 +48,9 @@ class Calls(Case):
         return [f"{second} {line}" for second, _, _, line in events if line and second < until]
 
 
-class Grpc(Calls):
+class Protocol:
+    """The tests that each kind of connection has to pass."""
+
     def test_a_lost_request_has_no_effect_and_a_lost_response_has(self):
         lines = self.run_app("put a; put b; put c; put b; get a; get c",
                              "at: 0s, lose-request: {from: w, method: Put, key: a}",
@@ -71,27 +75,31 @@ class Grpc(Calls):
         self.assertEqual(lines, ["6 event v1", "6 event v2"])
 
 
-class Json(Grpc):
+class Grpc(Protocol, Case):
+    pass
+
+
+class Json(Protocol, Case):
     client = JSON
 
 
-class GrpcWithTls(Grpc):
-    head, options = "tls: true\n", ("--on", "sim:etcd")
+class GrpcWithTls(Protocol, Case):
+    head, options = TLS, ON_ETCD
 
 
-class JsonWithTls(GrpcWithTls):
-    client = "VERSION=--http1.1" + JSON
+class JsonWithTls(Protocol, Case):
+    client, head, options = "VERSION=--http1.1" + JSON, TLS, ON_ETCD
 
 
-class JsonOverHttp2(GrpcWithTls):
-    client = JSON
+class JsonOverHttp2(Protocol, Case):
+    client, head, options = JSON, TLS, ON_ETCD
 
 
-class JsonOverHttp10(Grpc):
-    client, options = "VERSION=--http1.0" + JSON, ("--on", "sim:etcd")
+class JsonOverHttp10(Protocol, Case):
+    client, options = "VERSION=--http1.0" + JSON, ON_ETCD
 
 
-class Connections(Calls):
+class Connections(Case):
     def test_a_late_request_arrives_after_its_process_has_died(self):
         self.client = JSON
         self.run_app("put a", "at: 0s, delay-request: {key: a}, for: 5s, as: late", "after: late + 1s, crash: w",
@@ -130,7 +138,7 @@ class Connections(Calls):
         self.assertEqual(self.run_app(text, "at: 0s, lose-response: {nth: 4}", code=UNDECIDED), plain)
 
 
-class Names(Calls):
+class Names(Case):
     def failed(self, call, text, **more):
         return [line.split()[2] for line in self.run_app(text, call, **more) if line.endswith("failed")]
 
@@ -162,7 +170,7 @@ class Names(Calls):
                                      until=11), ["5", "9"])
 
 
-class Missing(Calls):
+class Missing(Case):
     def test_a_call_that_never_comes_makes_the_run_undecided(self):
         for call, why in ("key: b", "no such call was sent"), ("nth: 2", "only 1 such call came"), ("key: b, within: 1s", "sent"):
             self.run_app("put a", f"at: 0s, lose-request: {{{call}}}", "ctl: put c 1", code=UNDECIDED)
@@ -184,7 +192,7 @@ class Missing(Calls):
             self.assertIn("only --on sim:etcd", self.refusal(*words, "sim:quorated", "--tls"))
 
 
-class Conditions(Calls):
+class Conditions(Case):
     def times(self):
         """Returns the second at which each step has paused the member."""
         with sqlite3.connect(self.dir / "r.db") as db:

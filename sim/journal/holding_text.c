@@ -147,11 +147,33 @@ static void add_faults(struct journal *journal, const struct holding_status *sta
     }
 }
 
-static const char *cause_without_loss(const struct holding *holding,
+/* Returns the last step that has delayed a request of the instance; NULL: none has. */
+static const struct step_record *delay_of_request(const struct journal *journal, size_t instance)
+{
+    for (size_t i = journal->s->step_count; i-- > 0;) {
+        const struct action *action = &journal->s->steps[i].action;
+        const struct step_record *step = &journal->steps[i];
+        if (action->kind == ACTION_CALL && action->call.fault == CALL_DELAY_REQUEST &&
+            step->call.count > 0 && step->call.instance == instance) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+static const char *cause_without_loss(struct journal *journal, const struct holding *holding,
                                       const struct holding_status *status)
 {
     if (status->state == HOLDING_SKIPPED) {
         return "that was its first watch";
+    }
+    const struct step_record *delay = delay_of_request(journal, status->instance);
+    if (holding->kind == HOLDING_LEASED && delay != NULL) {
+        return text_printf(
+            journal->mem,
+            "its requests on one connection were delayed from %s on; a write that it had given up "
+            "may have arrived late, and moved a key to an earlier lease",
+            time_text(journal, delay->call.time_ns));
     }
     if (holding->kind == HOLDING_LEASED) {
         return "its calls show no loss; a restore or another client may have removed a key";
@@ -178,7 +200,7 @@ const char *holding_cause(struct journal *journal, const struct holding *holding
         return "each watch starts from \"now\", so it misses the events of the pause before it";
     }
     if (status->why == NULL) {
-        return cause_without_loss(holding, status);
+        return cause_without_loss(journal, holding, status);
     }
     buf_printf(&text, "%s lost ", journal->instances[status->instance].name);
     if (status->member != NULL) {

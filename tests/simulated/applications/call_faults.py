@@ -100,6 +100,16 @@ class JsonOverHttp10(Protocol, Case):
 
 
 class Connections(Case):
+    def test_a_late_put_that_takes_a_key_from_its_lease_is_named(self):
+        self.client = JSON
+        register = """for id in 7 8; do
+            post lease/grant '{"ID": '$id', "TTL": 6}'
+            VERSION='-m 1' post kv/put '{"key": "'$(key /w/a)'", "lease": '$id'}'
+        done
+        etcdctl lease keep-alive 8 >/dev/null"""
+        self.run_app(register, "at: 0s, delay-request: {method: Put}, for: 3s", apps="w: {holds: {leased: /w/}}", code=UNMET)
+        self.assertIn("may have arrived late, and moved a key to an earlier lease", " ".join(self.said.split()))
+
     def test_a_late_request_arrives_after_its_process_has_died(self):
         self.client = JSON
         self.run_app("put a", "at: 0s, delay-request: {key: a}, for: 5s, as: late", "after: late + 1s, crash: w",

@@ -85,7 +85,9 @@ static inline const struct manifest *try_parts(void **state, struct parts parts,
     if (parts.image != NULL) {
         options.apps.images[options.apps.image_count++] = *parts.image;
     }
-    const struct chart *chart = chart_open(&options, text.mem, why);
+    struct chart_error error = {.text = *why};
+    const struct chart *chart = chart_open(&options, text.mem, &error);
+    *why = error.text;
     if (parts.warnings != NULL) {
         *parts.warnings = text_list_join(chart_warnings(chart), "\n", text.mem);
     }

@@ -8,6 +8,7 @@
 #include "held_ranges.h"
 
 #include "base/assert.h"
+#include "base/each.h"
 #include "base/macros.h"
 #include "journal/journal.h"
 
@@ -41,6 +42,30 @@ static bool is_ahead(const struct watch_inquiry *q, const struct key_watch *watc
         revision = MAX(revision, m->epoch == q->journal->epoch ? m->revision : 0);
     }
     return watch->start_revision - 1 > revision;
+}
+
+/* True if the watch has been ahead from the start, and not because a restore has taken its revision
+ * back. */
+static bool was_always_ahead(const struct watch_inquiry *q, const struct key_watch *watch)
+{
+    ARRAY_EACH (epoch, q->journal->epochs) {
+        if (watch->start_revision - 1 <= epoch->revision) {
+            return false;
+        }
+    }
+    return is_ahead(q, watch) && watch->seen_revision < watch->start_revision;
+}
+
+bool watched_range_was_always_ahead(const struct journal *journal, const struct app_requests *all,
+                                    const struct watched_range *range)
+{
+    const struct watch_inquiry q = {.journal = journal, .all = all};
+    for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
+        if (!was_always_ahead(&q, watch)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool has_worked(const struct watch_inquiry *q, const struct key_watch *watch)
@@ -219,7 +244,8 @@ static void describe_loss(const struct watch_inquiry *q, const struct key_watch 
     status->lost_ns = status->sound_ns = MIN(key_watch_end(q->all, watch), journal_now(q->journal));
     status->member = q->all->list.items[life->request].member;
     status->why = life->why_lost;
-    if (key_watch_end(q->all, watch) == INT64_MAX) {
+    if (key_watch_end(q->all, watch) == INT64_MAX ||
+        watched_range_was_always_ahead(q->journal, q->all, watch->range)) {
         status->lost_ns = status->sound_ns = watch->created_ns;
         status->why = "that watch cannot deliver each change";
     } else if (status->why == NULL) {

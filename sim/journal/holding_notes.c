@@ -283,7 +283,7 @@ static void suggest_leased(const struct survey *s, const struct app_keys *keys)
 
 /* Watches ---------------------------------------------------------------------------------------*/
 
-/* False for a watch that the program has finished with, or that waits for a lock. */
+/* False for a watch that the program has finished with or never held, or that waits for a lock. */
 static bool is_standing(const struct survey *s, const struct app_requests *all,
                         const struct watched_range *range)
 {
@@ -293,6 +293,7 @@ static bool is_standing(const struct survey *s, const struct app_requests *all,
     const bool is_in_loop =
         range->first != range->last && last->to_ns >= journal_now(s->journal) - RECENT_NS;
     return last->to_ns >= s->fault_ns && !is_of_waiter && !app_keys_has_won(all->keys, last) &&
+           !watched_range_was_always_ahead(s->journal, all, range) &&
            (is_in_loop || !watched_range_is_finished(s->journal, all, range));
 }
 

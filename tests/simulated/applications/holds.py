@@ -180,6 +180,23 @@ class Messages(Case):
         app = "w=sleep $QUORATE_INSTANCE; etcdctl lock /l sleep $((QUORATE_INSTANCE == 1 ? 4 : 999)); sleep 999"
         self.assertNotIn("leased", self.said("run", scenario, "--app", app))
 
+    def test_a_watch_from_a_revision_that_was_never_reached_is_neither_held_nor_lost(self):
+        words = ("run", self.scenario("w: {}", 'at: 3s, link: "w <-> members", reset: true', more=QUICK + "6s"),
+                 "--app", "w=etcdctl watch /near & etcdctl watch /far --rev 99999")
+        self.assertNotIn("no watch of", self.said(*words))
+        self.assertEqual(json.loads(self.quorate(*words, "--json"))["suggested_holds"][0]["options"], "--holds watch=/near")
+        self.assertRegex(self.said(*words, "--holds", "watch=/far", code=7), r"no watch of /far since 0\..* before any fault")
+
+    def test_a_watch_from_a_revision_that_a_restore_has_taken_back_is_lost(self):
+        restore = "snapshot restore b.db --name n1 --data-dir d --initial-advertise-peer-urls ${n1.peer} --initial-cluster n1=${n1.peer}"
+        scenario = self.scenario("w: {}", "at: 1s, ctl: snapshot save b.db, host: vault, via: n1", *["ctl: put a 1"] * 9,
+                                 "at: 3s, crash: n1", f'host: vault, ctl: "{restore}"',
+                                 "start: {member: n1, dir: vault, data: d}, expect: {lost: 9}", more=QUICK + "12s")
+        for pause in 2, 7:  # the first watch begins before the restore, or after it
+            words = "run", scenario, "--app", f"w=sleep {pause}; etcdctl watch /k --rev 11"
+            self.assertIn("warning: w.1 has had no watch of /k", self.said(*words))
+            self.assertIn("that the cluster has not reached", self.said(*words, "--holds", "watch=/k", code=7))
+
     def test_a_failure_quotes_the_output_before_the_shutdown(self):
         app = f"w=trap 'echo bye; exit' TERM; {REGISTERS % 3} etcdctl lease keep-alive $lease >/dev/null; echo idle; sleep 9999 & wait"
         said = self.said("campaign", self.outage(), "--seeds", "1..1", "--brief", "--holds", "leased=/a/", "--app", app, code=7)

@@ -116,12 +116,17 @@ static const struct patience *patience_of(const struct call_table *table,
     return &table->patience[row->app - table->s->apps];
 }
 
-static int64_t lease_left_ns(const struct call_table *table, const struct call_row *row)
+static int64_t lease_ttl_ns(const struct call_table *table, const struct call_row *row)
 {
-    if (row->lease_left_ns > 0) {
-        return row->lease_left_ns;
+    if (row->lease.ttl_ns > 0) {
+        return row->lease.ttl_ns;
     }
     return table->ttl_ns > 0 ? table->ttl_ns : NO_LEASE_NS;
+}
+
+static int64_t lease_left_ns(const struct call_table *table, const struct call_row *row)
+{
+    return row->lease.left_ns > 0 ? row->lease.left_ns : lease_ttl_ns(table, row);
 }
 
 /* A client can only trust a response that it still waits for. A grant or a renewal has begun the
@@ -132,8 +137,7 @@ static int64_t slow_response_ns(const struct call_table *table, const struct cal
     const int64_t own_ns = patience->of_method_ns[row->method];
     const int64_t patience_ns = own_ns != 0 ? own_ns : patience->longest_ns;
     const bool renews = row->method == METHOD_LEASE_GRANT || row->method == METHOD_LEASE_KEEP_ALIVE;
-    const int64_t lease_ns =
-        renews && table->ttl_ns > 0 ? table->ttl_ns : lease_left_ns(table, row);
+    const int64_t lease_ns = renews ? lease_ttl_ns(table, row) : lease_left_ns(table, row);
     return just_within(patience_ns > 0 ? MIN(lease_ns, patience_ns) : lease_ns);
 }
 

@@ -75,6 +75,11 @@ struct watch_break {
     const char *rewritten_key; /* without events: a key that it covers; NULL: there is none */
 };
 
+struct lease_in_use {
+    int64_t ttl_ns;  /* for a grant, that of the new lease; 0: there is no lease */
+    int64_t left_ns; /* when the call is sent; 0: there is none yet, or it has expired */
+};
+
 /* A distinct call, and the occurrence of it that its cases hit. Times are those of the timeline. */
 struct call_row {
     enum call_stage stage;
@@ -87,7 +92,7 @@ struct call_row {
     uint64_t nth_response; /* 0: it had no successful response */
     bool has_succeeded;    /* false for a Txn whose comparison was false */
     int64_t time_ns;
-    int64_t lease_left_ns; /* of its sender at that time; 0: it had no lease */
+    struct lease_in_use lease;
     struct watch_break watch;
     bool is_left_out;
     struct call_case cases[CALL_COLUMNS];
@@ -163,6 +168,21 @@ const char *watch_unleased_key(const struct journal *journal, const struct app_r
 /* Fills table->patience from the run with the outage, which lasted between these times. */
 void patience_measure(struct call_table *table, const struct journal *journal, int64_t from_ns,
                       int64_t to_ns);
+
+/* leases.c */
+#define TTL_MAX_NS (5 * MIN_NS) /* a longer lease counts as none */
+
+struct request_lease {
+    int64_t id;     /* which the request names, or was granted; 0: none */
+    int64_t ttl_ns; /* of a successful grant or renewal; else 0 */
+};
+
+/* Returns one item for each request of the instance, in the journal's memory. */
+const struct request_lease *request_leases_read(const struct journal *journal,
+                                                const struct app_requests *all);
+struct lease_in_use lease_in_use_at(const struct app_requests *all,
+                                    const struct request_lease *leases, size_t request,
+                                    struct mem *mem);
 
 /* cases.c */
 extern const char *const call_stage_names[STAGES];

@@ -9,8 +9,7 @@
 #include "impl.h"
 #include "scenario/app_call.h"
 
-#define ROWS_MAX      1000 /* of one run; far more than a table tests */
-#define TTL_MAX_NS    (5 * MIN_NS)
+#define ROWS_MAX      1000         /* of one run; far more than a table tests */
 #define STEADY_NS     (8 * SEC_NS) /* from the end of the start to the outage */
 #define OUTAGE_MIN_NS (15 * SEC_NS)
 #define EXPIRY_NS     (5 * SEC_NS) /* after its TTL, in which both sides give a lease up */
@@ -39,6 +38,7 @@ struct listing {
     struct map places; /* by kind and sender: the index in `found`, plus 1 */
     /* For each instance, when it began and ceased to lead, in turns. */
     ARRAY(int64_t) changes[SCENARIO_INSTANCES_MAX];
+    const struct request_lease *leases[SCENARIO_INSTANCES_MAX];
 };
 
 static const struct app_requests *requests_of(const struct listing *l, size_t instance)
@@ -88,6 +88,9 @@ static struct listing *listing_new(struct call_table *table, const struct journa
     l->journal = journal;
     l->mem = journal->mem;
     map_init(&l->places, l->mem);
+    for (size_t i = 0; i < table->s->instance_count; i++) {
+        l->leases[i] = request_leases_read(journal, requests_of(l, i));
+    }
     ARRAY_EACH (event, journal->instance_events) {
         const size_t i = event->instance;
         if (i < table->s->instance_count &&
@@ -177,22 +180,13 @@ static void count_earlier(const struct listing *l, const struct found *found, st
     }
 }
 
-static int64_t ttl_of(const struct listing *l, size_t instance)
+static int64_t longest_ttl_of(const struct listing *l, size_t instance)
 {
-    const int64_t ttl_s = requests_of(l, instance)->longest_ttl_s;
-    return ttl_s <= TTL_MAX_NS / SEC_NS ? ttl_s * SEC_NS : 0;
-}
-
-static int64_t lease_left_at(const struct listing *l, const struct found *found)
-{
-    int64_t left_ns = 0;
-    ARRAY_EACH (r, requests_of(l, found->instance)->list) {
-        if ((r->method == METHOD_LEASE_GRANT || r->method == METHOD_LEASE_KEEP_ALIVE) &&
-            r->result == APP_SERVED && r->end_ns <= found->sent_ns) {
-            left_ns = MAX(0, r->sent_ns + ttl_of(l, found->instance) - found->sent_ns);
-        }
+    int64_t ttl_ns = 0;
+    for (size_t i = 0; i < requests_of(l, instance)->list.count; i++) {
+        ttl_ns = MAX(ttl_ns, l->leases[instance][i].ttl_ns);
     }
-    return left_ns;
+    return ttl_ns;
 }
 
 /* Rows ------------------------------------------------------------------------------------------*/
@@ -240,7 +234,8 @@ static void add_row(const struct listing *l, const struct found *found)
     struct call_row row = found->row;
     row.sender = text_copy(table->mem, row.sender);
     row.key = row.key != NULL ? text_copy(table->mem, row.key) : NULL;
-    row.lease_left_ns = lease_left_at(l, found);
+    row.lease = lease_in_use_at(requests_of(l, found->instance), l->leases[found->instance],
+                                found->request, l->mem);
     if (!found->is_earlier_watch) {
         count_earlier(l, found, &row);
     }
@@ -291,7 +286,7 @@ static void plan_outage(struct listing *l, int64_t started_ns)
     int64_t led_ns = INT64_MAX;
     bool has_long_lease = false;
     for (size_t i = 0; i < table->s->instance_count; i++) {
-        table->ttl_ns = MAX(table->ttl_ns, ttl_of(l, i));
+        table->ttl_ns = MAX(table->ttl_ns, longest_ttl_of(l, i));
         has_long_lease |= requests_of(l, i)->longest_ttl_s > TTL_MAX_NS / SEC_NS;
         led_ns = l->changes[i].count > 0 ? MIN(led_ns, l->changes[i].items[0]) : led_ns;
     }

@@ -147,6 +147,22 @@ class Faults(Case):
         self.listed(self.file("w: {}", "at: 0s, ctl: put /k same"), "sh w.sh")
         self.assertRegex(self.run_case("start-Watch-k-break-watch", "sh w.sh", "--verbose"), r"w\.1 +same")
 
+    def test_slow_is_within_the_lease_in_use_and_late_outlasts_the_longest(self):
+        self.write("w.sh", """grant() { etcdctl lease grant $1 | cut -d ' ' -f 2; }
+            hour=$(grant 3600); long=$(grant 60); short=$(grant 20); etcdctl lease revoke $(grant 9)
+            etcdctl put long 1 --lease=$long; etcdctl get short
+            printf '\\nput txn 1 --lease=%s\\n\\n\\n' $long | etcdctl txn
+            etcdctl lease keep-alive --once $long; etcdctl get long
+            etcdctl put short 1 --lease=$short""" + SLEEP)
+        self.listed(self.file(), "sh w.sh")
+        cases = self.read("quorate-calls/s.cases.yaml")
+        for name, seconds in {"Put-long-slow-request": 60, "Range-short-slow-request": 20,
+                              "Txn-put-txn-slow-request": 60, "LeaseKeepAlive-slow-request": 60,
+                              "Range-long-slow-request": 60, "Put-short-slow-request": 20,
+                              "Put-short-slow-response": 20, "Put-short-late-request": 65}.items():
+            delay = re.search(rf"(?s)case == start-{name}\b.*?for: (?:(\d+)m)?([\d.]+)s", cases)
+            self.assertAlmostEqual(60 * int(delay[1] or 0) + float(delay[2]), seconds - 0.5, delta=0.5, msg=name)
+
     def test_later_expectations_move_behind_the_faults(self):
         more = ("nemesis: {pause: {mean-every: 1s, for: 1s}, calm: 3s}\n"
                 "expect: [{during: 3s .. end, calls-failed: 0}]")

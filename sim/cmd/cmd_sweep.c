@@ -41,6 +41,7 @@ static int play(struct sweep *w)
     }
     int code = campaign_ran(c) ? campaign_exit(c) : EXIT_INVALID;
     campaign_free(c);
+    options->sink = NULL;
     return code;
 }
 

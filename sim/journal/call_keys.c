@@ -2,6 +2,7 @@
 
 #include "journal/call_parts.h"
 #include "journal/journal.h"
+#include "pb/rpc.pb-c.h"
 
 struct key_search {
     struct part_visitor visitor;
@@ -53,4 +54,30 @@ const char *call_keys_of(struct journal *journal, const char *first,
     buf_fini(&search.keys);
     buf_fini(&search.key);
     return keys;
+}
+
+struct first_write {
+    struct part_visitor visitor;
+    const char *operation; /* NULL: none was found */
+    struct slice key;
+};
+
+static void visit_write(struct part_visitor *visitor, const ProtobufCMessage *part)
+{
+    struct first_write *found = container_of(visitor, struct first_write, visitor);
+    if (found->operation == NULL && part->descriptor == client_put.request) {
+        found->operation = "put";
+        found->key = pb_slice(((const Etcdserverpb__PutRequest *)(const void *)part)->key);
+    } else if (found->operation == NULL && part->descriptor == client_delete_range.request) {
+        found->operation = "delete";
+        found->key = pb_slice(((const Etcdserverpb__DeleteRangeRequest *)(const void *)part)->key);
+    }
+}
+
+const char *txn_operation(const ProtobufCMessage *txn, struct buf *key)
+{
+    struct first_write write = {.visitor = {visit_write}};
+    message_visit(txn, &write.visitor);
+    call_key_write(key, write.key);
+    return write.operation != NULL ? write.operation : "get";
 }

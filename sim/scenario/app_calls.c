@@ -175,6 +175,13 @@ static void read_prefix(struct parser *p, void *into, const struct tree *t)
     }
 }
 
+static void read_operation(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"put", "delete", "get"};
+    const int choice = value_choice(p, t, "`operation`", names, COUNT(names));
+    selector_of(into)->operation = choice >= 0 ? names[choice] : NULL;
+}
+
 static const struct key_rule keys[] = {
     {"from", read_from, "text",
      "Application or instance that makes the call, or `app` for the command after --; default: "
@@ -184,6 +191,8 @@ static const struct key_rule keys[] = {
     {"key", read_key, "text",
      "A key of the call; `*` stands for any text without a slash, and `**` for any text"},
     {"prefix", read_prefix, "text", "The beginning of a key of the call"},
+    {"operation", read_operation, "=put | =delete | =get",
+     "The first write of a Txn, whose key is then the only one; `get` if it has no write"},
     {"nth", NUMBER(IN_ACTION(call.call.nth), 1, UINT32_MAX), "1..4294967295",
      "Hits the Nth such call after the step fires; default: 1"},
     {"within", IN_ACTION(call.within_ns), "duration",
@@ -212,6 +221,10 @@ void call_step_read(struct parser *p, struct step_reading *r, const struct tree 
         diagnostic_add(p->m, t->at, "the call has both `key` and `prefix`; choose one");
     } else if (tree_get(t, "within") != NULL && a->within_ns == 0) {
         diagnostic_add(p->m, t->at, "`within` must be longer than 0s");
+    } else if (a->call.operation != NULL &&
+               (a->call.methods.count != 1 || strcmp(a->call.methods.items[0], "Txn") != 0)) {
+        diagnostic_add(p->m, t->at,
+                       "`operation` tells transactions apart; give the call `method: Txn`");
     }
     (void)call_selector_check(p, &a->call, call_fault_hits_response(fault), t->at);
 }
@@ -242,6 +255,9 @@ void call_step_title(const struct scenario *s, const struct call_action *a, stru
     buf_add_str(title, call->methods.count == 0 ? "call" : "");
     for (size_t i = 0; i < call->methods.count; i++) {
         buf_printf(title, "%s%s", i > 0 ? " or " : "", call->methods.items[i]);
+    }
+    if (call->operation != NULL) {
+        buf_printf(title, " %s", call->operation);
     }
     if (call->nth > 1) {
         buf_printf(title, " number %llu", (unsigned long long)call->nth);

@@ -123,9 +123,15 @@ static void hit_by_step(struct timeline *t, size_t index, const struct passing_m
 static bool is_meant(const struct timeline *t, const struct call_trap *trap,
                      const struct passing_message *m)
 {
+    const struct call_selector *s = &trap->action->call;
+    if (s->operation != NULL &&
+        (m->txn.operation == NULL || strcmp(s->operation, m->txn.operation) != 0)) {
+        return false;
+    }
     return m->serial >= trap->first_serial &&
            (trap->step != SIZE_MAX || trap->instance == m->instance) &&
-           call_is_named(t, &trap->action->call, m->instance, m->method, m->keys);
+           call_is_named(t, s, m->instance, m->method,
+                         s->operation != NULL ? m->txn.keys : m->keys);
 }
 
 void call_traps_meet(struct call_traps *traps, const struct passing_message *m)

@@ -14,12 +14,19 @@ struct call_trap {
     uint64_t matches;
 };
 
+/* What tells a Txn from others with the same keys. */
+struct txn_name {
+    const char *operation; /* NULL: the call is no Txn, or was not read */
+    const char *keys;      /* that of its first write, or else all */
+};
+
 /* A request, a successful response to one, or a watch event, on its way. */
 struct passing_message {
     const struct passing_call *call;
     size_t instance; /* index in journal.instances */
     const char *method;
     const char *keys;
+    struct txn_name txn;
     uint64_t serial; /* of the request, or of the watch event */
     bool is_response;
 };

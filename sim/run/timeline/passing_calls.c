@@ -7,6 +7,7 @@
 
 struct waiting_request {
     const char *keys;
+    struct txn_name txn;
     uint64_t serial;
 };
 
@@ -38,6 +39,15 @@ static void *unpack(const struct look *l, const ProtobufCMessageDescriptor *type
                                                                                        : NULL;
 }
 
+static struct txn_name name_of_txn(const struct look *l, const ProtobufCMessage *request)
+{
+    struct buf key = {.mem = l->journal->mem};
+    struct txn_name name = {.operation = txn_operation(request, &key)};
+    name.keys = key.len > 0 ? journal_shared(l->journal, buf_slice(&key)) : l->message.keys;
+    buf_fini(&key);
+    return name;
+}
+
 static void take_request(struct look *l)
 {
     const enum call_method method = l->call->method;
@@ -49,9 +59,12 @@ static void take_request(struct look *l)
     if (watch == NULL ||
         watch->request_union_case == ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
         l->message.keys = call_keys_of(l->journal, "", request);
+        if (method == METHOD_TXN && request != NULL) {
+            l->message.txn = name_of_txn(l, request);
+        }
         l->message.serial = l->traps->next_serial++;
         *PUSH(l->journal, l->call->requests) =
-            (struct waiting_request){l->message.keys, l->message.serial};
+            (struct waiting_request){l->message.keys, l->message.txn, l->message.serial};
         call_traps_meet(l->traps, &l->message);
     }
     pb_free(l->journal->mem, request);
@@ -65,6 +78,7 @@ static const char *take_response(struct look *l, bool is_served)
         return "";
     }
     l->message.keys = call->requests.items[0].keys;
+    l->message.txn = call->requests.items[0].txn;
     l->message.serial = call->requests.items[0].serial;
     memmove(call->requests.items, call->requests.items + 1,
             --call->requests.count * sizeof(call->requests.items[0]));

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "journal/app_keys.h"
-#include "journal/call_parts.h"
+#include "journal/call_keys.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/app_call.h"
 
@@ -16,43 +16,15 @@ static const struct call *call_of(const struct journal *journal, const struct ap
 
 /* Keys and transactions -------------------------------------------------------------------------*/
 
-struct first_write {
-    struct part_visitor visitor;
-    const char *operation; /* NULL: none was found */
-    struct slice key;
-};
-
-static void visit_write(struct part_visitor *visitor, const ProtobufCMessage *part)
-{
-    struct first_write *found = container_of(visitor, struct first_write, visitor);
-    if (found->operation == NULL && part->descriptor == client_put.request) {
-        found->operation = "put";
-        found->key = pb_slice(((const Etcdserverpb__PutRequest *)(const void *)part)->key);
-    } else if (found->operation == NULL && part->descriptor == client_delete_range.request) {
-        found->operation = "delete";
-        found->key = pb_slice(((const Etcdserverpb__DeleteRangeRequest *)(const void *)part)->key);
-    }
-}
-
 /* A Txn is named by its first write, so that taking a lock differs from releasing it. */
-static void read_txn(const struct call *call, const char *keys, struct call_shape *shape,
-                     struct mem *mem)
+static void read_txn(const struct call *call, struct call_shape *shape, struct mem *mem)
 {
-    struct first_write write = {.visitor = {visit_write}};
     Etcdserverpb__TxnRequest *request = call_request(call, mem);
     Etcdserverpb__TxnResponse *response = call_response(call, mem);
     struct buf key = {.mem = mem};
-    message_visit((const void *)request, &write.visitor);
-    shape->operation = write.operation != NULL ? write.operation : "get";
-    call_key_write(&key, write.key);
-    /* A step sees only the first keys of a long Txn. */
-    for (struct slice rest = slice_str(keys); key.len > 0 && rest.len > 0;) {
-        if (slice_eq(slice_cut(&rest, '\n'), buf_slice(&key))) {
-            shape->key = key_pattern(buf_slice(&key), mem);
-        }
-    }
+    shape->operation = txn_operation((const void *)request, &key);
+    shape->keys = key.len > 0 ? buf_cstr(&key) : shape->keys;
     shape->has_succeeded &= response == NULL || response->succeeded;
-    buf_fini(&key);
     pb_free(mem, (void *)request);
     pb_free(mem, (void *)response);
 }
@@ -72,12 +44,12 @@ struct call_shape call_shape_of(const struct journal *journal, const struct app_
                                 size_t request, struct mem *mem)
 {
     const struct app_request *r = &all->list.items[request];
-    struct slice keys = slice_str(r->keys);
-    struct call_shape shape = {.has_succeeded = r->result == APP_SERVED};
+    struct call_shape shape = {.keys = r->keys, .has_succeeded = r->result == APP_SERVED};
     if (r->method == METHOD_TXN && call_of(journal, r) != NULL) {
-        read_txn(call_of(journal, r), r->keys, &shape, mem);
+        read_txn(call_of(journal, r), &shape, mem);
     }
-    if (shape.key == NULL && keys.len > 0) {
+    struct slice keys = slice_str(shape.keys);
+    if (keys.len > 0) {
         shape.key = key_pattern(slice_cut(&keys, '\n'), mem);
     }
     if (r->method == METHOD_WATCH && shape.has_succeeded) {

@@ -115,6 +115,8 @@ struct call_table {
     int64_t ttl_ns;           /* the longest of the leases that cases outlast; 0: there is none */
     int64_t outage_at_ns;
     int64_t outage_ns;
+    bool outage_hits_all;   /* also of an application with roles, because none led at that time */
+    bool has_missed_outage; /* in some run */
     struct patience patience[APP_COMMANDS_MAX];
     struct call_case *plain;     /* one for each enum plain_case */
     ARRAY(struct call_row) rows; /* by stage, and then by time */
@@ -125,6 +127,7 @@ struct call_table {
 struct call_tables {
     struct campaign_sink sink;
     struct campaign_sink *progress; /* the sink that the campaign had before; may be NULL */
+    struct campaign *campaign;
     ARRAY(struct call_table) list;
 };
 
@@ -147,6 +150,7 @@ bool app_has_roles(const struct app_spec *app);
 struct call_shape {
     const char *operation; /* as in struct call_row */
     const char *key;
+    const char *keys; /* with which a step compares its pattern */
     bool has_succeeded;
 };
 
@@ -207,6 +211,9 @@ void scenario_file_write(const struct call_table *table, struct buf *out);
 extern const char *const case_result_names[CASE_RESULTS];
 /* Appends what case_add_run needs as campaign_run.description. */
 void case_describe_run(const struct run *run, struct buf *out);
+/* True if the outage has cut off no instance, in this run or in the one so described. */
+bool outage_has_missed(const struct journal *journal);
+bool description_has_missed_outage(struct slice description);
 void case_add_run(const struct call_table *table, struct call_case *c,
                   const struct campaign_run *run);
 /* Returns a text such as "38 cases: 35 ok, 3 failed". */

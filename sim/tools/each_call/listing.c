@@ -167,8 +167,15 @@ static void count_earlier(const struct listing *l, const struct found *found, st
     for (size_t i = row->app->first; i < row->app->first + row->app->count; i++) {
         ARRAY_EACH (r, requests_of(l, i)->list) {
             if (r->method != own->method || r->sent_ns < l->armed_ns[row->stage] ||
-                r->sent_ns > own->end_ns || !call_selector_matches(&selector, method, r->keys) ||
+                r->sent_ns > own->end_ns ||
                 (!is_any && strcmp(sender_at(l, i, r->method, r->sent_ns), row->sender) != 0)) {
+                continue;
+            }
+            const struct call_shape shape = call_shape_of(
+                l->journal, requests_of(l, i), (size_t)(r - requests_of(l, i)->list.items), l->mem);
+            if ((row->operation != NULL && !is_same_text(shape.operation, row->operation)) ||
+                !call_selector_matches(&selector, method,
+                                       row->operation != NULL ? shape.keys : r->keys)) {
                 continue;
             }
             const bool is_not_later = i == found->instance && r <= own;

@@ -47,7 +47,7 @@ const char *table_legend(const struct call_table *table)
     static const char *const meanings[CASE_RESULTS] = {
         [RESULT_KNOWN] = " known: --known accepts its failure.",
         [RESULT_NOT_RUN] = " A dot: the case has not run.",
-        [RESULT_MISSED] = " missed: the call did not come, so the case has not passed.",
+        [RESULT_MISSED] = " missed: the call did not come, or the outage hit no instance.",
         [RESULT_UNDECIDED] = " ?: the run is undecided."};
     struct buf text = {.mem = table->mem};
     bool has_result[CASE_RESULTS] = {0};

@@ -9,7 +9,30 @@ const char *const case_result_names[CASE_RESULTS] = {
     [RESULT_OK] = "ok",         [RESULT_KNOWN] = "known",         [RESULT_NOT_RUN] = "not run",
     [RESULT_MISSED] = "missed", [RESULT_UNDECIDED] = "undecided", [RESULT_FAILED] = "failed"};
 
-/* Whether the call of the case did not come, and the number of restarts during a start. */
+/* Which fault of a run has not hit. */
+enum miss {
+    MISS_NONE,
+    MISS_CALL,
+    MISS_OUTAGE
+};
+
+bool outage_has_missed(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (is_same_text(journal->s->steps[i].label, OUTAGE_LABEL)) {
+            return journal->steps[i].misses > 0;
+        }
+    }
+    return false;
+}
+
+bool description_has_missed_outage(struct slice description)
+{
+    struct reader r = reader_of(description);
+    return read_u8(&r) == MISS_OUTAGE;
+}
+
+/* An enum miss, and the number of restarts during a start. */
 void case_describe_run(const struct run *run, struct buf *out)
 {
     const struct journal *journal = run_journal(run);
@@ -23,7 +46,8 @@ void case_describe_run(const struct run *run, struct buf *out)
     for (size_t i = 0; i < journal->instance_count; i++) {
         restarts += journal->instances[i].restarts_during_start;
     }
-    buf_add_u8(out, is_missed);
+    const enum miss miss = is_missed ? MISS_CALL : MISS_NONE;
+    buf_add_u8(out, outage_has_missed(journal) ? MISS_OUTAGE : miss);
     buf_add_u32(out, restarts);
 }
 
@@ -68,7 +92,7 @@ void case_add_run(const struct call_table *table, struct call_case *c,
                   const struct campaign_run *run)
 {
     struct reader r = reader_of(run->description); /* empty if the run has crashed its process */
-    const bool is_missed = read_u8(&r) != 0;
+    const bool is_missed = read_u8(&r) != MISS_NONE;
     const uint64_t restarts = read_u32(&r);
     struct call_case own = {.name = c->name,
                             .delay_ns = c->delay_ns,

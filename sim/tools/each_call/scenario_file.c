@@ -187,9 +187,9 @@ static void add_outage(struct writer *w)
         if ((table->tested & app_instances(app)) == 0) {
             continue;
         }
+        const bool hits_leader = app_has_roles(app) && !table->outage_hits_all;
         text_list_add(&isolated,
-                      text_printf(w->mem, "%s%s", app->name, app_has_roles(app) ? ".leader" : ""),
-                      w->mem);
+                      text_printf(w->mem, "%s%s", app->name, hits_leader ? ".leader" : ""), w->mem);
         text_list_add(&all, app->name, w->mem);
     }
     buf_printf(&w->steps,
@@ -249,6 +249,9 @@ static void add_hit(struct writer *w, const struct call_row *row, enum call_colu
     buf_printf(&w->steps, "  - {if: case == %s, %s,\n     %s: {from: %s, method: %s",
                row->cases[column].name, triggers[row->stage], call_fault_keys[hit.fault],
                hit.sender, hit.method);
+    if (row->operation != NULL) {
+        buf_printf(&w->steps, ", operation: %s", row->operation);
+    }
     if (row->key != NULL) {
         buf_add_str(&w->steps, ", key: ");
         write_text(&w->steps, row->key);

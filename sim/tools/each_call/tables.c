@@ -148,10 +148,20 @@ static int list_calls(struct call_table *table, enum plain_case plain, const cha
     options.record = true;
     struct run *run = run_new(s, &options);
     run_go(run);
-    take_calls(table, plain, run);
+    const bool lacked_leader = !table->outage_hits_all && outage_has_missed(run_journal(run));
+    if (!lacked_leader) {
+        take_calls(table, plain, run);
+    }
     run_free(run);
     scenario_free(s);
     buf_fini(&text);
+    if (lacked_leader) {
+        table->outage_hits_all = true;
+        text_list_add(&table->notes,
+                      "No instance leads when the outage begins, so it cuts off all of them.",
+                      table->mem);
+        return list_calls(table, plain, name, why);
+    }
     return 0;
 }
 
@@ -232,14 +242,31 @@ static void on_progress(struct campaign_sink *sink, const struct campaign_progre
     }
 }
 
+/* By itself, a partition that hits no instance only gets a warning. */
+static void note_missed_outage(struct campaign *c, struct call_table *table,
+                               const struct campaign_run *run)
+{
+    if (!table->has_missed_outage && description_has_missed_outage(run->description)) {
+        table->has_missed_outage = true;
+        campaign_add_gap(
+            c, table->s,
+            text_printf(
+                table->mem,
+                "With seed %llu, the outage cuts off no instance, so no recovery is tested.",
+                (unsigned long long)run->seed));
+    }
+}
+
 static void on_counted(struct campaign_sink *sink, const struct campaign_run *run)
 {
-    ARRAY_EACH (table, tables_of(sink)->list) {
+    for (size_t k = 0; k < tables_of(sink)->list.count; k++) {
+        struct call_table *table = &tables_of(sink)->list.items[k];
         struct call_case *c;
         for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
             if (c->name != NULL && run->s->case_name != NULL &&
                 strcmp(c->name, run->s->case_name) == 0 && strcmp(table->path, run->s->path) == 0) {
                 case_add_run(table, c, run);
+                note_missed_outage(tables_of(sink)->campaign, table, run);
             }
         }
     }
@@ -260,6 +287,7 @@ int each_call_begin(struct campaign *c, const struct each_call_options *options,
     struct call_tables *tables = *out = mem_zalloc(mem, 1, sizeof(*tables));
     const struct scenario *s;
     int err = 0;
+    tables->campaign = c;
     tables->progress = campaign_options_of(c)->sink;
     tables->sink = (struct campaign_sink){.progress = on_progress,
                                           .counted = on_counted,

@@ -102,6 +102,25 @@ class Rows(Case):
                            "printf '\\n%s\\n\\n\\n' \"$op\" | etcdctl txn; done" + SLEEP)
         self.assertEqual(self.listed(self.file(), "sh w.sh"),
                          ["start-Txn-put-l", "start-Txn-delete-l", "start-Txn-get-l"])
+        # Further transactions on that key, of other kinds, do not take the fault.
+        self.write("w.sh", "txn() { printf '%b\\n%s\\n\\n\\n' \"$1\" \"$2\" | etcdctl txn >/dev/null 2>&1 || echo $2 failed; }; "
+                           "txn '' 'put l 1'; txn '' 'get l'; txn 'mod(\"l\") > \"0\"\\n' 'del m'; txn '' 'del l'" + SLEEP)
+        for fault in "request", "response":
+            said = self.run_case(f"start-Txn-delete-l-lose-{fault}", "sh w.sh", "--verbose")
+            self.assertEqual(re.findall(r"w\.1 +(\w+ \w).* failed", said), ["del l"])
+
+    def test_an_outage_without_a_leader_cuts_off_all_instances(self):
+        file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}")
+        command = "echo leading; etcdctl get a; echo following" + SLEEP
+        self.listed(file, command)
+        self.assertNotIn("hit no instance", self.run_case("outage", command))
+
+    def test_an_outage_that_misses_with_another_seed_keeps_the_table_from_passing(self):
+        file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}",
+                         "at: 4s, crash: w, for: 1s..11s")
+        cases = self.cases(file, "echo leading; etcdctl get a" + SLEEP, "--seeds", "1..4", code=UNDECIDED)
+        self.assertEqual(cases["outage"]["result"], "missed")
+        self.assertIn("the outage cuts off no instance", str(self.said))
 
     def test_instances_share_their_rows_except_for_renewals(self):
         self.write("w.sh", f"sleep 0.$QUORATE_INSTANCE; {GRANT}etcdctl lease keep-alive --once $id" + SLEEP)

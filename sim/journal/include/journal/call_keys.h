@@ -15,5 +15,8 @@ bool method_has_keys(enum call_method method);
  * and a lock or election by its name. The text lives as long as the journal. */
 const char *call_keys_of(struct journal *journal, const char *first,
                          const ProtobufCMessage *message);
+/* Returns "put" or "delete" for the first write of a Txn, and appends the text of its key. Returns
+ * "get" if it has no write. */
+const char *txn_operation(const ProtobufCMessage *txn, struct buf *key);
 
 #endif

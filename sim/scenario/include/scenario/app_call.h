@@ -17,7 +17,9 @@ struct call_selector {
     struct who from;
     struct text_list methods; /* empty: all but APP_CALL_WATCH_EVENT */
     const char *key;          /* a pattern, see call_key_matches; NULL: the call needs no key */
-    uint64_t nth;             /* from 1 */
+    /* Of a Txn, as txn_operation returns it; NULL: any. `key` is then that of its first write. */
+    const char *operation;
+    uint64_t nth; /* from 1 */
 };
 
 enum call_fault {

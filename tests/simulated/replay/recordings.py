@@ -67,7 +67,9 @@ OF_RUNBOOK = [("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db, use
                "{lose-response: 1}, {await-command: 2}, {fail-start: 3}, {interrupt: 3, for: 1s}, {backup: /srv/b.db}"),
               ("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db}\n", "{at: 1s, runbook: begin}, {slow-start: 3}")]
 AT_CALLS = [("members: [n1]\napps: {w: {}}\nuntil: 3s\n",
-             "{lose-request: {from: w, method: Put, key: a}}, {lose-response: {prefix: a, nth: 2, within: 1s}}, "
+             "{lose-request: {from: w, method: Put, key: a}}, "
+             "{lose-request: {method: Txn, operation: delete}}, "
+             "{lose-response: {prefix: a, nth: 2, within: 1s}}, "
              "{delay-request: {method: [Put, Txn]}, for: 100ms}, {delay-response: {}, for: 100ms}, "
              "{when: 'served(w, Put, \"a\", 2)', within: 1s}")]
 RUNBOOK = "etcdctl put a 1; ssh n1 systemctl stop db; ssh n1 systemctl start db"
@@ -166,7 +168,8 @@ class Steps(Case):
 class Etcd(Case):
     def test_each_case_is_kept(self):
         self.check_kept(ON_ETCD, *ETCD)
-        self.check_kept(AT_CALLS, "--app", "w=while sleep 0.1; do etcdctl put a 1; done")
+        self.check_kept(AT_CALLS, "--app",
+                        r"w=while sleep 0.1; do etcdctl put a 1; printf '\ndel b\n\n\n' | etcdctl txn; done")
         self.check_kept(OF_RUNBOOK, "--on=sim:etcd", "--", "sh", "-c", RUNBOOK)
 
 

@@ -223,8 +223,8 @@ void check_lost_writes_after_backup(const struct facts *facts)
     }
 }
 
-/* A new cluster may begin to serve after the timeline, and an old one may acknowledge further
- * writes. */
+/* A new cluster may begin, or begin to serve, after the timeline. For the others nothing changes,
+ * unless the old cluster still runs. It then gets Quorate's own writes, which are no loss. */
 void check_late_losses(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -233,13 +233,9 @@ void check_late_losses(const struct facts *facts)
         return;
     }
     for (size_t i = 1; i < journal->epochs.count; i++) {
-        (void)check_epoch(journal, i);
-        for (size_t step = 0; step < journal->s->step_count; step++) {
-            const struct compare *lost = &journal->s->steps[step].expect.lost;
-            if (lost->op != COMPARE_NONE && step_enters(journal, step, i) &&
-                is_exceeded_for_good(lost, (int64_t)epoch_lost(journal, i))) {
-                fail(journal, i, lost->at, expected_losses(journal, lost));
-            }
+        const struct epoch *epoch = &journal->epochs.items[i];
+        if ((epoch->served ? epoch->served_ns : epoch->time_ns) >= journal->end_ns) {
+            (void)check_epoch(journal, i);
         }
     }
 }

@@ -7,6 +7,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/backups.h"
+#include "journal/cluster_state.h"
 #include "journal/incident.h"
 #include "journal/pods.h"
 #include "journal/runbook.h"
@@ -170,6 +171,7 @@ struct journal *journal_new(struct mem *mem, const struct system *system)
     journal->pods = mem_zalloc(mem, 1, sizeof(*journal->pods));
     journal->runbook = mem_zalloc(mem, 1, sizeof(*journal->runbook));
     journal->runbook->backups = mem_zalloc(mem, 1, sizeof(*journal->runbook->backups));
+    journal->runbook->states = mem_zalloc(mem, 1, sizeof(*journal->runbook->states));
     call_log_init(&journal->calls, mem, call_time_ns, journal);
     call_log_init(&journal->instance_calls, mem, call_time_ns, journal);
     map_init(&journal->texts, mem);

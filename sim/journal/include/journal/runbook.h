@@ -137,6 +137,7 @@ struct runbook_record {
     ARRAY(struct runbook_command) commands;
     ARRAY(struct runbook_hit) hits;
     struct backup_record *backups; /* see journal/backups.h */
+    struct cluster_states *states; /* also of pods; see journal/cluster_state.h */
     /* For each command, and maybe for some that never came: before this time, a fault at it would
      * have had no effect on the run. */
     ARRAY(int64_t) reached_ns;

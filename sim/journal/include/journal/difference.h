@@ -1,0 +1,41 @@
+/* The difference between two states of a cluster. */
+#ifndef JOURNAL_DIFFERENCE_H
+#define JOURNAL_DIFFERENCE_H
+
+#include "journal/cluster_state.h"
+
+/* Why a fact that differs is no change by itself. */
+enum side_effect {
+    SIDE_NONE, /* it is a change */
+    SIDE_RISING_REVISION,
+    SIDE_FURTHER_BACKUP,
+    SIDE_NEW_KEYS,        /* one entry for all of them: `name` is the first, `count` their number */
+    SIDE_OF_MEMBERSHIP,   /* a fact of a member that has joined or left, other than its role */
+    SIDE_VERSION_DEFAULT, /* the default of another version, or a setting that only one has */
+    /* A new ID of a member that was damaged before, or in a restored or forced cluster. */
+    SIDE_OF_REPAIR
+};
+
+/* One fact that differs in the same way on a set of members. A member that has joined or left has a
+ * "role" on only one side, and one that was replaced on its machine has another "id". */
+struct state_change {
+    enum state_topic topic;
+    const char *name;
+    uint64_t members;   /* 0: the whole cluster, or for a backup the operator's machine */
+    const char *before; /* NULL: there was none */
+    const char *after;  /* NULL: there is none; of a revision that went back: where it began */
+    enum side_effect side_effect;
+    size_t count; /* of SIDE_NEW_KEYS */
+};
+
+struct difference {
+    ARRAY(struct state_change) changes; /* sorted by topic and name */
+    /* What could not be compared. A fact that a gap hides has no entry in `changes`. */
+    ARRAY(struct state_gap) gaps;
+};
+
+/* Both states have to be taken. The result lives as long as the journal. */
+struct difference difference_of(const struct journal *journal, const struct cluster_state *before,
+                                const struct cluster_state *after);
+
+#endif

@@ -181,6 +181,7 @@ struct pod_commands {
     const char *container;      /* [STATEFULSET/]NAME; NULL: the one that runs etcd */
     const char *namespace_name; /* of objects that name none; NULL: not given */
     struct chart *chart;        /* what these options describe; NULL: none */
+    uint64_t replicas;          /* --replicas, also without a chart; 0: not given */
 };
 
 static inline bool pods_have_chart(const struct pod_commands *member)

@@ -171,6 +171,10 @@ struct scenario {
     struct dns_list dns;
     const char *pod_domain; /* the name in DNS that lists all pods; NULL: there is none */
     struct position pods_at;
+    /* With `members: replicas`: the number of pods that the scenario needs, and the number that
+     * there are. With too few, it has the members that it needs, and cannot run. Otherwise 0. */
+    size_t min_replicas;
+    size_t replicas;
     bool leader_given;
     size_t leader; /* index of the member that leads when the timeline begins */
     bool cold;

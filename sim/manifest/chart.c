@@ -4,6 +4,7 @@
 #include "manifest/warnings.h"
 #include "render.h"
 #include "scenario/pod_naming.h"
+#include "scenario/upgrade.h"
 #include "templates.h"
 
 #define USUAL_REPLICAS 3
@@ -15,6 +16,7 @@ struct rendering {
     const struct manifest *manifest;
     const struct reading *reading; /* that has made the manifest */
     const char *why;
+    const char *flaw;
     uint64_t checksum;
 };
 
@@ -38,7 +40,9 @@ struct chart {
     struct chart_options options;
     const struct manifest *first; /* it gives the pods their names */
     struct release releases[SIZES];
+    struct release earlier[SIZES]; /* of --upgrade-from */
     struct output upgrades[SIZES]; /* without the values of an installation */
+    const struct reading *fixed;   /* without --render, that of the files */
     bool has_checked_upgrades;
     const char *no_upgrades;     /* why the command cannot render them */
     struct templates *templates; /* read for the first upgrade */
@@ -74,23 +78,69 @@ static bool is_rendered(const struct chart *chart)
     return chart->options.apps.member.render != NULL;
 }
 
-static struct reading *read_all(struct chart *chart, size_t replicas, const char *upgrade)
+static struct reading *new_reading(struct chart *chart)
 {
     struct reading *r = mem_alloc(chart->mem, sizeof(*r));
     *r = (struct reading){.mem = chart->mem,
                           .options = &chart->options,
                           .error = chart->exceeded,
-                          .cluster_domain = chart->cluster_domain,
-                          .is_upgrade = *upgrade != '\0'};
-    if (is_rendered(chart) && r->error == NULL && !render_objects(r, replicas, upgrade)) {
+                          .cluster_domain = chart->cluster_domain};
+    return r;
+}
+
+static void render(struct chart *chart, struct reading *r, size_t replicas, const char *upgrade)
+{
+    if (r->error == NULL && !render_objects(r, replicas, upgrade)) {
         chart->exceeded = r->error;
     }
-    r->error_source = r->error != NULL ? RENDER_SOURCE : NULL;
-    ARRAY_EACH (file, chart->options.files) {
+    r->error_source = r->error != NULL ? render_option(r) : NULL;
+}
+
+static void add_files(struct reading *r)
+{
+    ARRAY_EACH (file, r->options->files) {
         objects_add(r, file);
         if (r->error != NULL && r->error_source == NULL) {
             r->error_source = file->name;
         }
+    }
+}
+
+static struct reading *read_all(struct chart *chart, size_t replicas, const char *upgrade)
+{
+    struct reading *r = new_reading(chart);
+    r->is_upgrade = *upgrade != '\0';
+    if (is_rendered(chart)) {
+        render(chart, r, replicas, upgrade);
+    }
+    add_files(r);
+    (void)stateful_set_read(r);
+    return r;
+}
+
+/* Gives the earlier release the ConfigMaps and Secrets of further files that it lacks. Beside a
+ * fixed manifest, the other objects of the files belong to the upgrade. */
+static void supply_earlier(struct reading *r, const struct reading *fixed)
+{
+    ARRAY_EACH (o, fixed->objects) {
+        if (o->source != fixed->set->source && words_include("ConfigMap Secret", o->kind)) {
+            struct object *copy = ARRAY_PUSH(r->mem, r->objects);
+            *copy = *o;
+            copy->is_used = false;
+        }
+    }
+}
+
+static struct reading *read_earlier(struct chart *chart, size_t replicas)
+{
+    struct reading *r = new_reading(chart);
+    r->is_earlier = true;
+    if (!is_rendered(chart)) {
+        supply_earlier(r, chart->fixed);
+    }
+    render(chart, r, replicas, "");
+    if (is_rendered(chart)) {
+        add_files(r);
     }
     (void)stateful_set_read(r);
     return r;
@@ -106,12 +156,19 @@ static struct pod_naming naming_of(const struct manifest *m, struct mem *mem)
 }
 
 /* Returns why the manifest is not one for so many of the chart's pods, or NULL. */
-static const char *find_mismatch(const struct chart *chart, const struct manifest *m,
+static const char *find_mismatch(const struct chart *chart, const struct reading *r,
                                  size_t replicas)
 {
+    const struct manifest *m = r->manifest;
     const struct pod_naming own = naming_of(m, chart->mem);
     const struct manifest *model = chart->first != NULL ? chart->first : m;
     const struct pod_naming first = naming_of(model, chart->mem);
+    if (m->replicas != replicas && r->is_earlier) {
+        return text_printf(chart->mem,
+                           "the upgrade has to keep the size of %zu, but --upgrade-from prints "
+                           "`replicas: %zu`; let that command set them to $QUORATE_REPLICAS",
+                           replicas, m->replicas);
+    }
     if (m->replicas != replicas) {
         return text_printf(
             chart->mem, "this case needs `replicas: %zu`, but the StatefulSet %s has %zu; %s",
@@ -123,6 +180,16 @@ static const char *find_mismatch(const struct chart *chart, const struct manifes
     }
     if (strcmp(own.name, first.name) != 0 || strcmp(own.domain, first.domain) != 0 ||
         own.client_port != first.client_port || own.peer_port != first.peer_port) {
+        if (r->is_earlier || (r->is_upgrade && replicas == model->replicas)) {
+            const struct pod_naming before = r->is_earlier ? own : first;
+            const struct pod_naming after = r->is_earlier ? first : own;
+            return text_printf(chart->mem,
+                               "the upgrade moves the pods from %s-N.%s, ports %d and %d, to "
+                               "%s-N.%s, ports %d and %d; other names and ports are not "
+                               "simulated, so test that in a real cluster",
+                               before.name, before.domain, before.client_port, before.peer_port,
+                               after.name, after.domain, after.client_port, after.peer_port);
+        }
         return text_printf(chart->mem,
                            "with %zu replicas the pods have other names or ports than with "
                            "%zu; test that output with --manifest",
@@ -134,7 +201,7 @@ static const char *find_mismatch(const struct chart *chart, const struct manifes
 static struct rendering rendering_of(struct chart *chart, struct reading *r, size_t replicas,
                                      struct generated_values generated)
 {
-    const char *why = r->error != NULL ? r->error : find_mismatch(chart, r->manifest, replicas);
+    const char *why = r->error != NULL ? r->error : find_mismatch(chart, r, replicas);
     if (why != NULL) {
         return (struct rendering){.why = why};
     }
@@ -155,20 +222,32 @@ static void render_once(struct chart *chart, struct output *output, size_t repli
     }
 }
 
+static void render_earlier_once(struct chart *chart, size_t replicas)
+{
+    struct output *output = &chart->earlier[replicas].output;
+    if (output->reading == NULL) {
+        output->reading = read_earlier(chart, replicas);
+        output->asked = replicas;
+        output->second = render_second();
+    }
+}
+
 /* A second rendering shows what the chart generates. The ID of the values is in the options of
  * runs, so it cannot begin to exist after the chart is opened. */
 static void repeat(struct chart *chart, struct output *output)
 {
     struct reading *r = output->reading;
     const bool can_store = chart->first == NULL || chart->store.id != NULL;
-    if (!is_rendered(chart) || output->is_repeated || r->error != NULL) {
+    if ((!is_rendered(chart) && !r->is_earlier) || output->is_repeated || r->error != NULL) {
         return;
     }
     output->is_repeated = true;
     if (can_store) {
         render_await_end_of(output->second);
     }
-    struct reading *again = read_all(chart, output->asked, r->is_upgrade ? UPGRADE : "");
+    struct reading *again = r->is_earlier
+                                ? read_earlier(chart, output->asked)
+                                : read_all(chart, output->asked, r->is_upgrade ? UPGRADE : "");
     r->error = again->error;
     output->generated = generated_find(r, again);
     if (output->generated.count > 0 && !can_store) {
@@ -178,15 +257,13 @@ static void repeat(struct chart *chart, struct output *output)
                      output->asked, chart->first->replicas);
     }
     if (r->error == NULL && output->generated.count > 0) {
-        warn(chart, generated_store_exchange(&chart->store, output->asked, r->is_upgrade,
-                                             output->generated));
+        warn(chart, generated_store_exchange(&chart->store, output->asked, r, output->generated));
         generated_restore(r, output->generated);
     }
 }
 
-static void install(struct chart *chart, size_t replicas)
+static void install(struct chart *chart, struct release *release, size_t replicas)
 {
-    struct release *release = &chart->releases[replicas];
     repeat(chart, &release->output);
     release->installation =
         rendering_of(chart, release->output.reading, replicas, release->output.generated);
@@ -213,10 +290,11 @@ static const char *check_upgrade_variable(struct chart *chart)
     return NULL;
 }
 
-static void keep_installed_hooks(struct reading *r, const struct reading *installed)
+/* Helm deletes the other objects that the release no longer has. */
+static void keep_installed_objects(struct reading *r, const struct reading *installed)
 {
     ARRAY_EACH (o, installed->objects) {
-        if (o->is_used && hook_events(o) != NULL) {
+        if (o->is_used && object_is_kept(o) && o != installed->set) {
             struct object *own = object_find(r, o->kind, o->name);
             if (own == NULL || hook_is_only_installed(own)) {
                 *(own != NULL ? own : ARRAY_PUSH(r->mem, r->objects)) = *o;
@@ -239,10 +317,13 @@ static struct reading *copy_reading(const struct reading *original, struct mem *
 }
 
 /* Changes the size of a fixed manifest. */
-static struct rendering scale(struct chart *chart, const struct release *release, size_t replicas)
+static struct rendering scale(struct chart *chart, struct rendering fixed, size_t replicas)
 {
-    const struct manifest *installed = release->installation.manifest;
-    struct reading r = *release->installation.reading;
+    if (fixed.manifest == NULL) {
+        return fixed;
+    }
+    const struct manifest *installed = fixed.manifest;
+    struct reading r = *fixed.reading;
     struct manifest *scaled = r.manifest = mem_alloc(chart->mem, sizeof(*scaled));
     *scaled = *installed;
     scaled->replicas = replicas;
@@ -252,41 +333,71 @@ static struct rendering scale(struct chart *chart, const struct release *release
     }
     r.current = r.set;
     scheduling_check(&r);
-    return (struct rendering){.manifest = scaled};
+    return (struct rendering){.manifest = scaled, .reading = fixed.reading};
 }
 
-static struct rendering upgrade(struct chart *chart, const struct release *release, size_t replicas)
+/* Returns the end of an upgrade that has an error. A part that is not simulated, such as a hook or
+ * a `lookup`, may prevent the error, which is then not known to be the chart's fault. */
+static struct rendering failure_of(const struct reading *r)
 {
-    if (!is_rendered(chart)) {
-        return scale(chart, release, replicas);
+    for (size_t i = 0; r->flaw != NULL && i < r->manifest->omissions.count; i++) {
+        const struct manifest_omission *omission = &r->manifest->omissions.items[i];
+        if ((omission->occasions & MANIFEST_ON_UPGRADE) != 0 && omission->service == NULL) {
+            return (struct rendering){
+                .why = text_printf(r->mem, "%s\nwithout that, the chart cannot be upgraded: %s",
+                                   omission->text, r->error)};
+        }
     }
-    if (!chart->has_checked_upgrades) {
+    return (struct rendering){.why = r->error, .flaw = r->flaw};
+}
+
+/* Returns the values that either output generates. */
+static struct generated_values generated_by_both(const struct output *a, const struct output *b,
+                                                 struct mem *mem)
+{
+    struct generated_values all = {0};
+    ARRAY_EACH (value, a->generated) {
+        *ARRAY_PUSH(mem, all) = *value;
+    }
+    ARRAY_EACH (value, b->generated) {
+        *ARRAY_PUSH(mem, all) = *value;
+    }
+    return all;
+}
+
+static struct rendering upgrade(struct chart *chart, const struct output *installed,
+                                size_t replicas)
+{
+    if (is_rendered(chart) && !chart->has_checked_upgrades) {
         chart->has_checked_upgrades = true;
         chart->no_upgrades = check_upgrade_variable(chart);
         chart->templates = templates_read(chart->options.apps.member.render, chart->mem);
     }
     struct output *output = &chart->upgrades[replicas];
-    const struct output *installed = &release->output;
+    render_once(chart, output, replicas, UPGRADE);
     repeat(chart, output);
-    if (output->reading->error != NULL || chart->no_upgrades != NULL) {
-        const char *error = output->reading->error;
-        return (struct rendering){.why = error != NULL ? error : chart->no_upgrades};
+    if (output->reading->error != NULL) {
+        /* A manifest that is invalid only at another size says nothing about an upgrade. */
+        return replicas == installed->reading->manifest->replicas
+                   ? failure_of(output->reading)
+                   : (struct rendering){.why = output->reading->error};
+    }
+    if (chart->no_upgrades != NULL) {
+        return (struct rendering){.why = chart->no_upgrades};
     }
     struct reading *r = copy_reading(output->reading, chart->mem);
-    keep_installed_hooks(r, installed->reading);
-    generated_keep(r, installed->reading, installed->generated, output->generated);
-    validation_check_upgrade(r, installed->reading);
-    struct generated_values all = {0};
-    ARRAY_EACH (value, installed->generated) {
-        *ARRAY_PUSH(chart->mem, all) = *value;
-    }
-    ARRAY_EACH (value, output->generated) {
-        *ARRAY_PUSH(chart->mem, all) = *value;
-    }
-    if (r->error == NULL) {
+    const struct generated_values all = generated_by_both(installed, output, chart->mem);
+    keep_installed_objects(r, installed->reading);
+    generated_keep(r, installed->reading,
+                   is_rendered(chart) ? installed->generated : (struct generated_values){0},
+                   output->generated);
+    if (r->error == NULL && is_rendered(chart)) {
         templates_check(r, chart->templates, generated_templates(r, all));
     }
-    return rendering_of(chart, r, replicas, all);
+    if (r->error == NULL) {
+        changes_check(r, installed->reading);
+    }
+    return r->error != NULL ? failure_of(r) : rendering_of(chart, r, replicas, all);
 }
 
 /* Splits NAME[.svc.DOMAIN]. Returns false if it has another form. */
@@ -317,7 +428,7 @@ static struct chart_error take_options(struct chart *chart)
                 "--leave-out", i};
         }
     }
-    if (is_rendered(chart) && given->generated != NULL) {
+    if (given->generated != NULL) {
         return (struct chart_error){
             generated_store_open(&chart->store, given->generated, chart->options.generated),
             "--generated", 0};
@@ -365,12 +476,24 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem,
     }
     chart->releases[r->manifest->replicas].output =
         (struct output){.reading = r, .asked = asked, .second = render_second()};
+    chart->fixed = r;
+    if (given->upgrade_from != NULL) {
+        render_earlier_once(chart, r->manifest->replicas);
+    }
     if (is_rendered(chart)) {
         render_once(chart, &chart->upgrades[asked], asked, UPGRADE);
         repeat(chart, &chart->upgrades[asked]);
     }
-    install(chart, r->manifest->replicas);
+    install(chart, &chart->releases[r->manifest->replicas], r->manifest->replicas);
     *error = error_of(r);
+    if (r->error == NULL && given->upgrade_from != NULL) {
+        struct output *earlier = &chart->earlier[r->manifest->replicas].output;
+        repeat(chart, earlier);
+        if (earlier->reading->error != NULL) {
+            *error = (struct chart_error){earlier->reading->error, EARLIER_SOURCE, 0};
+            return NULL;
+        }
+    }
     chart->first = r->manifest;
     ARRAY_EACH (omission, chart->first->omissions) {
         if ((omission->occasions & MANIFEST_ON_INSTALL) == 0 && omission->service == NULL) {
@@ -411,7 +534,7 @@ static bool is_made(const struct rendering *rendering)
 }
 
 /* The start of a spare adds a replica, and a `stop` without an end can remove one. */
-static bool may_scale_to(const struct scenario *s, size_t replicas)
+static bool may_upgrade_to(const struct scenario *s, size_t replicas)
 {
     bool may_shrink = false;
     for (size_t i = 0; i < s->step_count; i++) {
@@ -419,7 +542,52 @@ static bool may_scale_to(const struct scenario *s, size_t replicas)
         may_shrink |= step->action.kind == ACTION_STOP &&
                       step->action.restart.kind == RESTART_NONE && step->duration.high == 0;
     }
-    return replicas > (may_shrink ? 0 : s->listed_count) && replicas <= s->member_count;
+    return (replicas > (may_shrink ? 0 : s->listed_count) && replicas <= s->member_count) ||
+           (replicas == s->listed_count && scenario_has_upgrade(s));
+}
+
+struct release_key release_of_case(const struct scenario *s)
+{
+    return (struct release_key){s->listed_count, scenario_has_upgrade(s)};
+}
+
+static bool begins_earlier(const struct chart *chart, struct release_key key)
+{
+    return key.is_upgraded && chart->options.apps.member.upgrade_from != NULL;
+}
+
+static const struct release *find_release(const struct chart *chart, struct release_key key)
+{
+    return begins_earlier(chart, key) ? &chart->earlier[key.replicas]
+                                      : &chart->releases[key.replicas];
+}
+
+const char *chart_why_no_upgrade(const struct chart *chart)
+{
+    if (chart == NULL) {
+        return "an upgrade needs a chart; pass --render COMMAND";
+    }
+    if (is_rendered(chart) || chart->options.apps.member.upgrade_from != NULL) {
+        return NULL;
+    }
+    return "a fixed manifest has nothing to upgrade from; pass --upgrade-from COMMAND, or --render "
+           "COMMAND in its place";
+}
+
+/* The pods have the names of the new release. If the earlier one has others, its run cannot begin,
+ * and tells at once what becomes of the upgrade. */
+static void install_earlier(struct chart *chart, size_t replicas)
+{
+    struct release *release = &chart->earlier[replicas];
+    render_earlier_once(chart, replicas);
+    install(chart, release, replicas);
+    const struct reading *r = release->output.reading;
+    if (r->error == NULL && r->manifest->replicas == replicas) {
+        release->upgrades[replicas] = upgrade(chart, &release->output, replicas);
+        if (release->installation.manifest == NULL && release->upgrades[replicas].why != NULL) {
+            release->installation = release->upgrades[replicas];
+        }
+    }
 }
 
 void chart_prepare(struct chart *chart, const struct scenario *s)
@@ -427,40 +595,51 @@ void chart_prepare(struct chart *chart, const struct scenario *s)
     if (chart == NULL) {
         return;
     }
-    struct release *release = &chart->releases[s->listed_count];
-    if (!is_made(&release->installation)) {
-        render_once(chart, &release->output, s->listed_count, "");
-        install(chart, s->listed_count);
+    const size_t installed = s->listed_count;
+    const bool is_earlier = begins_earlier(chart, release_of_case(s));
+    struct release *release = is_earlier ? &chart->earlier[installed] : &chart->releases[installed];
+    if (!is_made(&release->installation) && is_earlier) {
+        install_earlier(chart, installed);
+    } else if (!is_made(&release->installation)) {
+        render_once(chart, &release->output, installed, "");
+        install(chart, release, installed);
     }
     /* All first renderings come before the second ones, which may have to wait. */
     for (size_t size = 0; size < SIZES && release->installation.manifest != NULL; size++) {
-        if (may_scale_to(s, size) && is_rendered(chart)) {
+        if (may_upgrade_to(s, size) && is_rendered(chart)) {
             render_once(chart, &chart->upgrades[size], size, UPGRADE);
         }
     }
+    const struct rendering fixed =
+        is_earlier ? release->upgrades[installed] : release->installation;
     for (size_t size = 0; size < SIZES && release->installation.manifest != NULL; size++) {
-        if (may_scale_to(s, size) && !is_made(&release->upgrades[size])) {
-            release->upgrades[size] = upgrade(chart, release, size);
+        if (may_upgrade_to(s, size) && !is_made(&release->upgrades[size])) {
+            release->upgrades[size] = is_rendered(chart) ? upgrade(chart, &release->output, size)
+                                                         : scale(chart, fixed, size);
         }
     }
 }
 
-static const struct manifest *manifest_of(const struct rendering *rendering, const char **why)
+static struct rendered rendered_of(const struct rendering *rendering)
 {
-    *why = is_made(rendering) ? rendering->why
-                              : "the chart was not rendered for this number of replicas";
-    return rendering->manifest;
+    if (!is_made(rendering)) {
+        return (struct rendered){.why = "the chart was not rendered for this number of replicas"};
+    }
+    return (struct rendered){rendering->manifest, rendering->why, rendering->flaw};
 }
 
-const struct manifest *chart_install(const struct chart *chart, size_t replicas, const char **why)
+struct rendered chart_install(const struct chart *chart, struct release_key release)
 {
-    return manifest_of(&chart->releases[replicas].installation, why);
+    if (release.is_upgraded && chart_why_no_upgrade(chart) != NULL) {
+        return (struct rendered){.why = chart_why_no_upgrade(chart)};
+    }
+    return rendered_of(&find_release(chart, release)->installation);
 }
 
-const struct manifest *chart_upgrade(const struct chart *chart, size_t installed, size_t replicas,
-                                     const char **why)
+struct rendered chart_upgrade(const struct chart *chart, struct release_key release,
+                              size_t replicas)
 {
-    return manifest_of(&chart->releases[installed].upgrades[replicas], why);
+    return rendered_of(&find_release(chart, release)->upgrades[replicas]);
 }
 
 static const struct reading *reading_of_template(const struct release *release, uint64_t hash)
@@ -472,11 +651,11 @@ static const struct reading *reading_of_template(const struct release *release, 
     return found->reading;
 }
 
-const struct manifest *chart_outdated_pod(const struct chart *chart, size_t installed,
+const struct manifest *chart_outdated_pod(const struct chart *chart, struct release_key key,
                                           size_t replicas, uint64_t template_hash, struct mem *mem,
                                           const char **why)
 {
-    const struct release *release = &chart->releases[installed];
+    const struct release *release = find_release(chart, key);
     const struct reading *present = release->upgrades[replicas].reading;
     struct reading *r = copy_reading(present, mem);
     r->objects.items[present->set - present->objects.items].tree =
@@ -501,25 +680,34 @@ bool chart_uses_image(const struct chart *chart, struct slice name)
     return runs_in(&chart->first->container, name);
 }
 
+static uint64_t checksum_of(const struct release *release)
+{
+    uint64_t sum = release->installation.checksum;
+    for (size_t size = 0; size < SIZES; size++) {
+        sum += release->upgrades[size].checksum;
+    }
+    return sum;
+}
+
 uint64_t chart_checksum(const struct chart *chart)
 {
     uint64_t sum = 0;
-    for (const struct release *release = chart->releases; release < chart->releases + SIZES;
-         release++) {
-        sum += release->installation.checksum;
-        for (size_t size = 0; size < SIZES; size++) {
-            sum += release->upgrades[size].checksum;
-        }
+    for (size_t size = 0; size < SIZES; size++) {
+        /* The factor tells an upgrade from the one in the other direction. */
+        sum += checksum_of(&chart->releases[size]) + checksum_of(&chart->earlier[size]) +
+               2 * chart->earlier[size].installation.checksum;
     }
     return sum;
 }
 
 void chart_add_checksums(const struct chart *chart, const struct scenario *s, struct buf *out)
 {
-    const struct release *release = &chart->releases[s->listed_count];
+    const struct release_key key = release_of_case(s);
+    const struct release *release = find_release(chart, key);
     buf_printf(out, "%016llx the manifest\n", (unsigned long long)release->installation.checksum);
-    for (size_t size = 0; size < SIZES && is_rendered(chart); size++) {
-        if (may_scale_to(s, size)) {
+    for (size_t size = 0; size < SIZES && (is_rendered(chart) || begins_earlier(chart, key));
+         size++) {
+        if (may_upgrade_to(s, size)) {
             buf_printf(out, "%016llx the manifest of the upgrade to %zu\n",
                        (unsigned long long)release->upgrades[size].checksum, size);
         }

@@ -47,6 +47,6 @@ const char *generated_store_open(struct generated_store *store, const char *id, 
 /* Replaces the values that are stored for this size, and adds the others. Returns a warning, or
  * NULL. */
 const char *generated_store_exchange(struct generated_store *store, size_t replicas,
-                                     bool is_upgrade, struct generated_values values);
+                                     const struct reading *r, struct generated_values values);
 
 #endif

@@ -1,7 +1,7 @@
 /* Keeps generated values in the user's cache, so that a printed command repeats its run.
  *
  * A file has a line REPLICAS/PATH whole|partial BASE64 for each value. REPLICAS of an upgrade ends
- * in `u`. */
+ * in `u`, and that of the release of --upgrade-from in `e`. */
 #define _DEFAULT_SOURCE
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -83,14 +83,16 @@ static bool take(const struct generated_store *store, const char *key,
 }
 
 const char *generated_store_exchange(struct generated_store *store, size_t replicas,
-                                     bool is_upgrade, struct generated_values values)
+                                     const struct reading *r, struct generated_values values)
 {
     struct buf *lines = &store->lines;
     const size_t before = lines->len;
+    const char *suffix = r->is_upgrade ? "u" : "";
     for (size_t i = 0; i < values.count; i++) {
         struct generated_value *value = &values.items[i];
-        const char *key = text_printf(lines->mem, "%zu%s/%016llx", replicas, is_upgrade ? "u" : "",
-                                      (unsigned long long)value->path);
+        const char *key =
+            text_printf(lines->mem, "%zu%s/%016llx", replicas, r->is_earlier ? "e" : suffix,
+                        (unsigned long long)value->path);
         if (!take(store, key, value)) {
             buf_printf(lines, "%s %s ", key, value->is_partial ? "partial" : "whole");
             base64_add(lines, value->bytes, BASE64_STANDARD);

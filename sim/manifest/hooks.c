@@ -30,3 +30,9 @@ bool hook_is_only_installed(const struct object *o)
 {
     return hook_events(o) != NULL && !hook_runs_at(o, "pre-upgrade|post-upgrade");
 }
+
+bool object_is_kept(const struct object *o)
+{
+    const char *policy = annotation(o, "helm.sh/resource-policy");
+    return hook_events(o) != NULL || (policy != NULL && strcmp(policy, "keep") == 0);
+}

@@ -45,6 +45,11 @@ void reading_fail(struct reading *r, const struct tree *at, const char *format, 
     }
 }
 
+void reading_flaw(struct reading *r, const char *flaw)
+{
+    r->flaw = r->error == NULL ? flaw : r->flaw;
+}
+
 void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, const char *format,
                   ...)
 {

@@ -9,11 +9,12 @@
 #include "manifest/chart.h"
 #include "scenario/tree.h"
 
-#define ALWAYS        (MANIFEST_ON_INSTALL | MANIFEST_ON_UPGRADE)
-#define LABEL_BYTES   "abcdefghijklmnopqrstuvwxyz0123456789-"
-#define ETCD_PROGRAMS "etcd etcdctl etcdutl"
-#define RENDER_SOURCE "--render" /* the source of the objects that the command prints */
-#define ONE_SECOND_NS INT64_C(1000000000)
+#define ALWAYS         (MANIFEST_ON_INSTALL | MANIFEST_ON_UPGRADE)
+#define LABEL_BYTES    "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define ETCD_PROGRAMS  "etcd etcdctl etcdutl"
+#define RENDER_SOURCE  "--render" /* the source of the objects that the command prints */
+#define EARLIER_SOURCE "--upgrade-from"
+#define ONE_SECOND_NS  INT64_C(1000000000)
 
 struct object {
     const char *kind;
@@ -38,11 +39,13 @@ struct reading {
     const struct chart_options *options;
     const char *cluster_domain; /* of --namespace; NULL: not given */
     bool is_upgrade;
+    bool is_earlier; /* the release of --upgrade-from */
     ARRAY(struct object) objects;
     ARRAY(struct object) absent_hooks; /* they do not exist while the pods run */
     const struct object *current;      /* the one that messages refer to */
     const char *error;
     const char *error_source; /* of the object at fault; NULL: none */
+    const char *flaw;         /* of struct rendered, if the error is the chart's; NULL: it is not */
     bool lacks_container;     /* the error is that --container matches none */
     struct text_list warnings;
     uint64_t left_out; /* a bit for each --leave-out that has matched */
@@ -69,6 +72,8 @@ struct reading {
 /* messages.c. A NULL `at` stands for the current object. */
 void reading_fail(struct reading *r, const struct tree *at, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Declares the error that follows as the chart's fault, unless there is an error already. */
+void reading_flaw(struct reading *r, const char *flaw);
 void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, const char *format,
                   ...) __attribute__((format(printf, 4, 5)));
 void reading_warn(struct reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -154,14 +159,19 @@ const char *hook_events(const struct object *o);
 bool hook_runs_at(const struct object *o, const char *events);
 /* False for a hook that has not run, or that Helm has deleted again. */
 bool hook_leaves_object(const struct object *o, bool is_upgrade);
+/* True if Helm does not delete the object when a release no longer has it. */
+bool object_is_kept(const struct object *o);
 /* True if an upgrade leaves the object as it was installed. */
 bool hook_is_only_installed(const struct object *o);
 
 /* validation.c */
 /* Fails if the API server would reject an object that the pods use, or their pods or claims. */
 void validation_check(struct reading *r);
-/* Fails if it would reject the change from the installed objects. */
-void validation_check_upgrade(struct reading *r, const struct reading *installed);
+
+/* changes.c */
+/* Fails if an upgrade cannot change the installed objects into these, and adds to the manifest what
+ * stays of them. */
+void changes_check(struct reading *r, const struct reading *installed);
 
 /* workloads.c */
 /* Returns how the pods of another object could act on etcd, as a predicate; NULL: they cannot. */

@@ -40,22 +40,28 @@ static const char *read_errors(const char *path, struct mem *mem)
     return len > 0 ? mem_strdup(mem, words + len - shown, shown - 1) : "it printed no error";
 }
 
+const char *render_option(const struct reading *r)
+{
+    return r->is_earlier ? EARLIER_SOURCE : RENDER_SOURCE;
+}
+
 bool render_objects(struct reading *r, size_t replicas, const char *upgrade)
 {
     const bool is_upgrade = r->is_upgrade;
+    const struct pod_commands *given = &r->options->apps.member;
+    const char *command = r->is_earlier ? given->upgrade_from : given->render;
     const int errors = open_errors();
     if (errors < 0) {
-        reading_fail(r, NULL, "--render cannot run: %s", strerror(errno));
+        reading_fail(r, NULL, "%s cannot run: %s", render_option(r), strerror(errno));
         return false;
     }
     const char *path = text_printf(r->mem, "/proc/%d/fd/%d", (int)getpid(), errors);
-    const char *const args[] = {
-        "/bin/sh", "-c", "exec /bin/sh -c \"$0\" 2<>\"$1\"", r->options->apps.member.render,
-        path,      NULL};
+    const char *const args[] = {"/bin/sh", "-c", "exec /bin/sh -c \"$0\" 2<>\"$1\"",
+                                command,   path, NULL};
     const char *const vars[] = {text_printf(r->mem, "QUORATE_REPLICAS=%zu", replicas),
                                 text_printf(r->mem, "QUORATE_UPGRADE=%s", upgrade), NULL};
-    const char *title = text_printf(r->mem, "--render with %s%s%s", vars[0], is_upgrade ? " " : "",
-                                    is_upgrade ? vars[1] : "");
+    const char *title = text_printf(r->mem, "%s with %s%s%s", render_option(r), vars[0],
+                                    is_upgrade ? " " : "", is_upgrade ? vars[1] : "");
     struct buf output = {.mem = r->mem};
     const int code =
         child_capture(args, vars, SECONDS_MAX * ONE_SECOND_NS, MANIFEST_BYTES_MAX, &output);
@@ -68,7 +74,7 @@ bool render_objects(struct reading *r, size_t replicas, const char *upgrade)
         reading_fail(r, NULL, "%s exited with code %d%s: %s", title, code,
                      code == 0 ? " and no output" : "", read_errors(path, r->mem));
     } else {
-        objects_add(r, &(struct manifest_source){RENDER_SOURCE, buf_slice(&output)});
+        objects_add(r, &(struct manifest_source){render_option(r), buf_slice(&output)});
     }
     close(errors);
     buf_fini(&output);

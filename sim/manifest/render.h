@@ -1,9 +1,11 @@
-/* Runs the command of --render on the real machine. */
+/* Runs the commands of --render and --upgrade-from on the real machine. */
 #ifndef MANIFEST_RENDER_H
 #define MANIFEST_RENDER_H
 
 #include "reading.h"
 
+/* Returns the option whose command prints the objects of this reading. */
+const char *render_option(const struct reading *r);
 /* Adds the objects that the command prints, or sets r->error. Returns false if it exceeded a limit.
  */
 bool render_objects(struct reading *r, size_t replicas, const char *upgrade);

@@ -1,6 +1,6 @@
 /* Finds the container that runs etcd among those of all StatefulSets. */
 #include "base/text.h"
-#include "reading.h"
+#include "render.h"
 
 #define LISTED_MAX 8
 
@@ -33,10 +33,11 @@ static void report_none(struct reading *r)
         }
     }
     const struct pod_commands *given = &r->options->apps.member;
+    const bool is_printed = r->is_earlier || given->render != NULL;
     reading_fail(
         r, NULL,
         "%s: there is no StatefulSet among %zu objects; check that the chart's values enable etcd",
-        given->render != NULL ? "--render" : given->manifests.items[0], r->objects.count);
+        is_printed ? render_option(r) : given->manifests.items[0], r->objects.count);
 }
 
 void selection_make(struct reading *r)

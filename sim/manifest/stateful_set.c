@@ -1,4 +1,5 @@
 /* Reads the StatefulSet and its pod template. */
+#include "base/hash.h"
 #include "reading.h"
 
 #define INIT_CONTAINERS_MAX 32
@@ -218,6 +219,19 @@ static const char *pod_text(const struct manifest *m, struct mem *mem)
     return buf_cstr(&text);
 }
 
+static uint64_t hash_used_objects(const struct reading *r)
+{
+    uint64_t sum = 0;
+    ARRAY_EACH (o, r->objects) {
+        TREE_EACH (field, o->is_used ? o->tree : NULL) {
+            if (field != tree_get(o->tree, "metadata")) {
+                sum += hash64(o->name, strlen(o->name), tree_hash(field));
+            }
+        }
+    }
+    return sum;
+}
+
 bool stateful_set_read(struct reading *r)
 {
     struct manifest *m = r->manifest = mem_zalloc(r->mem, 1, sizeof(*m));
@@ -266,6 +280,8 @@ bool stateful_set_read(struct reading *r)
     client_services_check(r);
     network_policies_check(r);
     other_objects_check(r);
+    m->objects_hash = hash_used_objects(r);
+    m->image = field_text(r, r->container, "image", "");
     r->current = r->set;
     return r->error == NULL;
 }

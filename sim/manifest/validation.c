@@ -1,4 +1,4 @@
-/* The checks by which the API server rejects an object or its update, beyond the types of the
+/* The checks by which the API server rejects an object, beyond the types of the
  * fields that are read. */
 #include "reading.h"
 
@@ -18,6 +18,7 @@ static void reject_if(struct reading *r, bool is_wrong, const struct tree *map, 
 {
     const struct tree *t = tree_get(map, key);
     if (is_wrong) {
+        reading_flaw(r, text_printf(r->mem, "refused-%s", key));
         reading_fail(r, t != NULL ? t : map, "Kubernetes rejects this %s: `%s` %s",
                      r->current->kind, key, rule);
     }
@@ -253,57 +254,6 @@ void validation_check(struct reading *r)
         reject_if(r, strcmp(version, "v1") != 0, o->tree, "apiVersion", "must be v1");
         if (strcmp(o->kind, "Service") == 0) {
             check_service(r, spec);
-        }
-    }
-}
-
-/* Upgrades --------------------------------------------------------------------------------------*/
-
-#define IMMUTABLE "is immutable, but the upgrade changes it; render it alike for all sizes"
-
-static void keep_field(struct reading *r, const struct tree *now, const struct tree *before,
-                       const char *key)
-{
-    reject_if(r,
-              (has(now, key) || has(before, key)) &&
-                  tree_hash(tree_get(now, key)) != tree_hash(tree_get(before, key)),
-              now, key, IMMUTABLE);
-}
-
-static void check_update(struct reading *r, const struct object *o, const struct tree *before)
-{
-    const struct tree *spec = tree_get(o->tree, "spec");
-    const struct tree *former = tree_get(before, "spec");
-    if (strcmp(o->kind, "StatefulSet") == 0) {
-        keep_field(r, spec, former, "selector");
-        keep_field(r, spec, former, "serviceName");
-        keep_field(r, spec, former, "volumeClaimTemplates");
-        reject_if(r, !agree(r, spec, former, "podManagementPolicy", "OrderedReady"), spec,
-                  "podManagementPolicy", IMMUTABLE);
-    } else if (strcmp(o->kind, "Service") == 0) {
-        reject_if(r, has(spec, "clusterIP") && !agree(r, spec, former, "clusterIP", ""), spec,
-                  "clusterIP", IMMUTABLE);
-    } else if (strcmp(o->kind, "Job") == 0) {
-        keep_field(r, spec, former, "template");
-    } else if (o->is_used) {
-        reject_if(r, !agree(r, o->tree, before, "type", "Opaque"), o->tree, "type", IMMUTABLE);
-        if (field_bool(r, before, "immutable", false)) {
-            keep_field(r, o->tree, before, "immutable");
-            keep_field(r, o->tree, before, "data");
-            keep_field(r, o->tree, before, "stringData");
-            keep_field(r, o->tree, before, "binaryData");
-        }
-    }
-}
-
-/* Helm replaces a hook, and does not update it. */
-void validation_check_upgrade(struct reading *r, const struct reading *installed)
-{
-    ARRAY_EACH (o, r->objects) {
-        const struct object *before = object_find(installed, o->kind, o->name);
-        if (before != NULL && hook_events(o) == NULL && object_is_in_namespace(installed, o)) {
-            r->current = o;
-            check_update(r, o, before->tree);
         }
     }
 }

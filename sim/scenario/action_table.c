@@ -125,6 +125,7 @@ const struct action_row action_rows[] = {
     [ACTION_RUNBOOK] = {.key = "runbook", .end = ENDS_AFTER_FOR, .lasts = runbook_lasts},
     /* It hits one connection of an application, so the cluster owes all other clients the same. */
     [ACTION_CALL] = {.key = "link", .failure = "call", .end = ENDS_BY_HEAL, .lasts = call_lasts},
+    [ACTION_UPGRADE] = {.key = "upgrade"},
 };
 _Static_assert(sizeof(action_rows) / sizeof(action_rows[0]) == ACTION_KINDS,
                "each kind of action needs a row");

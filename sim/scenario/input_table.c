@@ -252,6 +252,15 @@ static const struct run_input rows[] = {
      .help = "shell command that prints the Kubernetes manifest of etcd's pods for "
              "$QUORATE_REPLICAS replicas, such as `helm template`. $QUORATE_UPGRADE is "
              "--is-upgrade or empty. It runs on this machine (only on sim:etcd)"},
+    {.option = "--upgrade-from",
+     .placeholder = "COMMAND",
+     .type = RUN_INPUT_TEXT,
+     .at = AT(apps.member.upgrade_from),
+     .group = RUN_INPUTS_APPS,
+     .object = "chart",
+     .key = "upgrade_from",
+     .help = "like --render, for the manifest that a case with an upgrade installs first, such as "
+             "that of the last release or of the old values (default: that of --render)"},
     {.option = "--manifest",
      .placeholder = "FILE",
      .type = RUN_INPUT_LIST,

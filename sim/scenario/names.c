@@ -215,6 +215,7 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
     case ACTION_DNS: dns_title(&a->dns, buf); break;
     case ACTION_DISCOVERY: buf_add_str(buf, "crash of the discovery service"); break;
     case ACTION_BACKUP: buf_printf(buf, "backup to %s", a->backup_path); break;
+    case ACTION_UPGRADE: buf_add_str(buf, "upgrade of the chart"); break;
     case ACTION_RUNBOOK: runbook_title(&a->runbook, buf); break;
     case ACTION_CALL: call_step_title(s, &a->call, buf); break;
     case ACTION_CLOCK:

@@ -250,7 +250,8 @@ static void check_again(struct parser *p, const struct step_reading *r)
     if (r->step->round != 0) {
         diagnostic_add(p->m, g->at, "`every` and `each` are not allowed inside `repeat`");
     }
-    if (r->step->action.kind == ACTION_EXIT || r->step->action.kind == ACTION_SAVE_DIR) {
+    const enum action_kind kind = r->step->action.kind;
+    if (kind == ACTION_EXIT || kind == ACTION_SAVE_DIR || kind == ACTION_UPGRADE) {
         diagnostic_add(p->m, r->step->action.at, "`%s` can happen only once, so it cannot recur",
                        r->action_name);
     }
@@ -371,6 +372,8 @@ static const struct key_rule own_keys[] = {
     {"stop", action_stop, "texts | ~members", "Stops members with SIGTERM"},
     {"restart", action_restart, "texts | restart", "Stops members together and starts them again"},
     {"rolling-restart", action_rolling_restart, "texts | restart", "Restarts one member at a time"},
+    {"upgrade", action_upgrade, "=chart",
+     "Renders the chart again and waits for its rollout, as `helm upgrade --wait` does"},
     {"crash", action_crash, "texts | crash | failpoint | ~members", "Kills members with SIGKILL"},
     {"power-off", action_power_off, "texts | failpoint | ~members",
      "Simulates a power failure, which can lose unsynced writes"},

@@ -79,6 +79,9 @@ void link_check_port(struct parser *p, const struct step_reading *r);
 /* relay.c: reads `relay-part`. */
 void relay_part_read(struct parser *p, void *into, const struct tree *t);
 
+/* upgrade.c */
+void action_upgrade(struct parser *p, void *into, const struct tree *t);
+
 /* runbook.c */
 void action_backup(struct parser *p, void *into, const struct tree *t);
 void action_await_command(struct parser *p, void *into, const struct tree *t);

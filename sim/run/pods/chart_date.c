@@ -21,13 +21,9 @@ static void raise_to_validity(int64_t *seconds, struct slice text, struct mem *m
 int64_t chart_earliest_ns(const struct journal *journal)
 {
     const struct chart *chart = journal->options.apps.member.chart;
-    const char *why = NULL;
-    size_t replicas = 0;
     int64_t seconds = 0;
-    for (size_t i = 0; i < journal->s->member_count; i++) {
-        replicas += journal->s->members[i].listed;
-    }
-    const struct manifest *manifest = chart != NULL ? chart_install(chart, replicas, &why) : NULL;
+    const struct manifest *manifest =
+        chart != NULL ? chart_install(chart, release_of_case(journal->s)).manifest : NULL;
     if (manifest == NULL) {
         return 0;
     }

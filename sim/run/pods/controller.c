@@ -46,8 +46,15 @@ static bool is_available(const struct pod *pod)
 static bool needs_update(const struct pod *pod)
 {
     const struct manifest *manifest = pod->t->pods->manifest;
-    return pod->state != POD_ABSENT && pod->manifest->template_hash != manifest->template_hash &&
+    return pod->state != POD_ABSENT &&
+           (pod->manifest->template_hash != manifest->template_hash ||
+            (pod->t->pods->outdated & bit(pod->ordinal)) != 0) &&
            !manifest->updates_on_delete && pod->ordinal >= manifest->partition;
+}
+
+bool pods_are_rolled_by_controller(const struct pods *pods)
+{
+    return !pods->manifest->updates_on_delete && pods->manifest->partition == 0;
 }
 
 static bool is_surplus(const struct pod *pod)
@@ -151,6 +158,7 @@ static void on_stuck(struct engine_event *event)
 static void create(struct pods *pods, struct pod *pod)
 {
     note_progress(pods);
+    pods->outdated &= ~bit(pod->ordinal);
     pod_create(pod, pod->ordinal < pods->manifest->partition ? pods->installed : pods->manifest);
 }
 

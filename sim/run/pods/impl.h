@@ -89,10 +89,15 @@ struct text_list pod_expand_probe(struct pod *pod, struct text_list words);
 /* controller.c */
 /* Has an absent or deleted pod created as soon as the StatefulSet's policy allows it. */
 void controller_request(struct pod *pod);
+/* False with OnDelete or a partition, where an operator deletes pods and waits for each member. */
+bool pods_are_rolled_by_controller(const struct pods *pods);
 /* To be called at each change of a pod or of the replicas. */
 void controller_wake(struct pods *pods);
 
 /* pod_set.c */
+/* Applies the chart's manifest for these replicas. Returns false, and ends the run, if it cannot.
+ */
+bool pods_upgrade(struct pods *pods, uint64_t replicas);
 /* With a chart, this upgrades the release. */
 void pods_set_replicas(struct pods *pods, uint64_t replicas);
 /* Lets the pod's next container read the present ConfigMaps and Secrets. It keeps its template. */
@@ -102,6 +107,9 @@ void pod_refresh_manifest(struct pod *pod);
 void pods_meet_in(struct pods *pods, const struct manifest *manifest,
                   enum manifest_occasion occasion);
 void pods_omit(struct pods *pods, const char *occasion, const char *text);
+
+/* upgrade.c */
+void upgrade_begin(struct timeline *t, size_t step);
 
 /* pod_steps.c */
 extern const struct pod_delegate pod_steps;

@@ -45,22 +45,29 @@ static const struct manifest *manifest_of_options(struct timeline *t)
     return manifest;
 }
 
-/* Returns false, and makes the run undecided, if the chart cannot run with these replicas. */
+/* Returns false, and makes the run undecided or lets it fail, if the chart cannot run with these
+ * replicas. */
 static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
 {
-    const char *why =
-        "the pods of a StatefulSet have the ordinals from 0 on, so start the spares in their order";
-    const struct manifest *manifest = NULL;
+    const struct release_key release = release_of_case(pods->t->s);
+    struct rendered rendered = {.why = "the pods of a StatefulSet have the ordinals from 0 on, so "
+                                       "start the spares in their order"};
     if ((replicas & (replicas + 1)) == 0 && chart_has_named(pods->chart, pods->t->s)) {
-        const size_t count = (size_t)__builtin_popcountll(replicas);
-        manifest = is_upgrade ? chart_upgrade(pods->chart, pods->installed->replicas, count, &why)
-                              : chart_install(pods->chart, count, &why);
+        rendered = is_upgrade
+                       ? chart_upgrade(pods->chart, release, (size_t)__builtin_popcountll(replicas))
+                       : chart_install(pods->chart, release);
     }
-    if (manifest == NULL) {
-        pods_omit(pods, "size", why);
+    if (rendered.flaw != NULL) {
+        pods->failed_upgrade = rendered;
+        pods->failed_upgrade_ns = journal_now(pods->t->journal);
         return false;
     }
-    pods->manifest = manifest;
+    if (rendered.manifest == NULL) {
+        const bool keeps_size = release.is_upgraded && replicas == pods->replicas;
+        pods_omit(pods, keeps_size ? "upgrade" : "size", rendered.why);
+        return false;
+    }
+    pods->manifest = rendered.manifest;
     pods_meet(pods, is_upgrade ? MANIFEST_ON_UPGRADE : MANIFEST_ON_INSTALL);
     if (pods_delay_ns(pods) >= DELAY_MAX_NS) {
         pods_omit(pods, "delay",
@@ -81,7 +88,7 @@ void pod_refresh_manifest(struct pod *pod)
     }
     const char *why = NULL;
     const struct manifest *outdated =
-        chart_outdated_pod(pods->chart, pods->installed->replicas, pods->manifest->replicas,
+        chart_outdated_pod(pods->chart, release_of_case(pod->t->s), pods->manifest->replicas,
                            template_hash, pod->t->mem, &why);
     if (outdated == NULL) {
         pods_omit(pods, "upgrade", why);
@@ -98,25 +105,37 @@ static void announce_replicas(struct pods *pods)
     pods_publish(pods->t);
 }
 
-void pods_set_replicas(struct pods *pods, uint64_t replicas)
+static void begin_revision(struct pods *pods, uint64_t replicas)
 {
-    if (replicas == pods->replicas) {
-        return;
-    }
-    if (pods->chart != NULL && (pods->lacks_manifest || !take_manifest(pods, replicas, true))) {
-        pods->lacks_manifest = true;
-        pods->t->journal->stopping = pods->t->journal->halted = true;
-        return;
-    }
     pods->revision++;
     pods->replicas = replicas;
     announce_replicas(pods);
-    for (size_t i = 0; i < pods->t->member_count && pods->chart != NULL; i++) {
+}
+
+bool pods_upgrade(struct pods *pods, uint64_t replicas)
+{
+    if (pods->lacks_manifest || !take_manifest(pods, replicas, true)) {
+        pods->lacks_manifest = true;
+        pods->t->journal->stopping = pods->t->journal->halted = true;
+        return false;
+    }
+    begin_revision(pods, replicas);
+    for (size_t i = 0; i < pods->t->member_count; i++) {
         if (pods->all[i].state != POD_ABSENT) {
             pod_update_volumes(&pods->all[i]);
         }
     }
     controller_wake(pods);
+    return true;
+}
+
+void pods_set_replicas(struct pods *pods, uint64_t replicas)
+{
+    if (replicas != pods->replicas && pods->chart != NULL) {
+        (void)pods_upgrade(pods, replicas);
+    } else if (replicas != pods->replicas) {
+        begin_revision(pods, replicas);
+    }
 }
 
 static void install(struct pods *pods)

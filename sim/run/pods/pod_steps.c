@@ -30,19 +30,13 @@ static void scale(struct timeline *t, uint64_t set, bool adds)
     }
 }
 
-/* Other pods are deleted by hand, and their operator waits for each member. */
-static bool is_rolled_by_controller(const struct manifest *manifest)
-{
-    return !manifest->updates_on_delete && manifest->partition == 0;
-}
-
 static void stop(struct timeline *t, const struct member *m, bool is_rolling)
 {
     struct pod *pod = &t->pods->all[m->index];
     const bool has_controller = t->pods->chart != NULL;
     if (pod_is_wanted(pod)) {
         const bool is_update = has_controller && is_rolling &&
-                               is_rolled_by_controller(t->pods->manifest) &&
+                               pods_are_rolled_by_controller(t->pods) &&
                                pods_are_ready(t, t->pods->replicas);
         pod_delete(pod, is_update ? POD_EVENT_UPDATED : POD_EVENT_DELETED);
     } else if (!has_controller || pod->state == POD_ABSENT) {
@@ -78,7 +72,7 @@ static bool may_roll_on(const struct timeline *t, uint64_t restarted)
     const uint64_t kept = restarted & t->pods->replicas; /* a scale-down may have removed some */
     const uint64_t awaited = manifest->is_ordered ? t->pods->replicas : kept;
     return (awaited == 0 || pods_are_ready(t, awaited)) &&
-           (kept == 0 || is_rolled_by_controller(manifest) || members_have_joined(t, kept));
+           (kept == 0 || pods_are_rolled_by_controller(t->pods) || members_have_joined(t, kept));
 }
 
 static void send_signal(struct timeline *t, const struct member *m, enum task_signal signal)
@@ -100,6 +94,7 @@ static bool replace(struct timeline *t, const struct member *m)
 const struct pod_delegate pod_steps = {.replicas = list_replicas,
                                        .active = list_active,
                                        .scale = scale,
+                                       .upgrade = upgrade_begin,
                                        .stop = stop,
                                        .signal = send_signal,
                                        .replace = replace,

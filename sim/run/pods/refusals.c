@@ -1,6 +1,7 @@
 /* The parts of a scenario that need Quorate to write the command lines of members. */
 #include "manifest/chart.h"
 #include "pods/pods.h"
+#include "scenario/upgrade.h"
 
 static const char *find_key(const struct scenario *s)
 {
@@ -37,7 +38,11 @@ static const char *find_key(const struct scenario *s)
 
 bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out)
 {
-    const char *key = find_key(s);
+    if (scenario_has_upgrade(s) && !pods_have_chart(member)) {
+        buf_printf(out, "%s: %s\n", s->path, chart_why_no_upgrade(NULL));
+        return true;
+    }
+    const char *key = members_are_pods(member) ? find_key(s) : NULL;
     if (key != NULL) {
         buf_printf(out, "%s: %s configures etcd, so leave out %s\n", s->path,
                    member->start != NULL ? "with --start-command only that command"

@@ -63,7 +63,15 @@ static void release_addresses(struct pod_network *network)
 
 static bool selects(const struct manifest_service *service, const struct pod *pod)
 {
-    return pod->state != POD_ABSENT && (service->ordinals & bit(pod->ordinal)) != 0;
+    if (pod->state == POD_ABSENT) {
+        return false;
+    }
+    const struct pods *pods = pod->t->pods;
+    const uint64_t template_hash = pod->manifest->template_hash;
+    const bool is_as_installed = template_hash != pods->manifest->template_hash &&
+                                 template_hash == pods->installed->template_hash;
+    const uint64_t ordinals = is_as_installed ? service->installed_ordinals : service->ordinals;
+    return (ordinals & bit(pod->ordinal)) != 0;
 }
 
 bool service_has_endpoint(const struct manifest_service *service, const struct pod *pod)

@@ -1,5 +1,7 @@
-/* Makes a run undecided if it depends on a part of a chart that is not simulated. */
+/* Makes a run undecided if it depends on a part of a chart that is not simulated, and lets
+ * it fail if the chart cannot be upgraded. */
 #include "base/each.h"
+#include "base/text.h"
 #include "journal/rule_results.h"
 #include "pods/pods.h"
 #include "run.h"
@@ -18,6 +20,23 @@ static const char *drop_failures(struct run *run, int64_t since_ns)
         }
     }
     return text;
+}
+
+/* The run has ended there, so what has failed since is only a consequence. */
+static void fail_upgrade(struct run *run, const struct pods *pods)
+{
+    const struct rendered *upgrade = &pods->failed_upgrade;
+    (void)drop_failures(run, pods->failed_upgrade_ns);
+    rule_broken(
+        run->journal, RULE_POD_UPGRADE,
+        (struct breach){.text = text_printf(run->journal->mem, "the chart cannot be upgraded\n%s",
+                                            upgrade->why),
+                        .place = upgrade->flaw,
+                        .origin = {.from_ns = pods->failed_upgrade_ns,
+                                   .acted_ns = pods->failed_upgrade_ns,
+                                   .culprit = "the chart",
+                                   .why = "has a manifest that does not fit the installed one"}})
+        ->time_ns = pods->failed_upgrade_ns;
 }
 
 void omissions_check(struct run *run)
@@ -44,6 +63,9 @@ void omissions_check(struct run *run)
                            : since_ns;
         }
     }
+    if (pods->omissions.count == 0 && pods->failed_upgrade.flaw != NULL) {
+        fail_upgrade(run, pods);
+    }
     if (pods->omissions.count == 0) {
         rule_held(journal, RULE_POD_MANIFEST);
         return;
@@ -54,6 +76,10 @@ void omissions_check(struct run *run)
         buf_printf(&text, "\n%s", omission->text);
     }
     const char *failure = drop_failures(run, since_ns);
+    if (pods->failed_upgrade.flaw != NULL) {
+        buf_printf(&text, "\nwithout that, the chart cannot be upgraded: %s",
+                   pods->failed_upgrade.why);
+    }
     if (failure != NULL && !pods->lacks_manifest) {
         buf_printf(&text, "\nwithout that, %s", failure);
     }

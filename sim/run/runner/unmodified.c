@@ -29,7 +29,7 @@ int run_find_target(const char *name, struct target *target, struct buf *why)
 size_t run_app_refusals(const struct app_commands *commands, const struct scenario *s,
                         struct position *first, struct buf *out)
 {
-    if (members_are_pods(&commands->member) && pods_refuse(&commands->member, s, out)) {
+    if (pods_refuse(&commands->member, s, out)) {
         return 1;
     }
     return target_app_refusals(commands, s, first, out);

@@ -467,6 +467,11 @@ struct play {
 
 static void do_heal(struct timeline *t, size_t index);
 
+static void do_upgrade(struct timeline *t, size_t index)
+{
+    t->pod_delegate->upgrade(t, index);
+}
+
 static const struct play plays[] = {
     [ACTION_WAIT] = {.begin = do_wait},
     [ACTION_CTL] = {.begin = ctl_do},
@@ -493,6 +498,7 @@ static const struct play plays[] = {
     [ACTION_BACKUP] = {.begin = backup_step_begin},
     [ACTION_RUNBOOK] = {.begin = runbook_step_begin, .end = runbook_step_end},
     [ACTION_CALL] = {.begin = call_step_begin, .end = call_step_end},
+    [ACTION_UPGRADE] = {.begin = do_upgrade},
 };
 _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
 

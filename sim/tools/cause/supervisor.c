@@ -249,7 +249,7 @@ static enum cause_obstacle obstacle_of(const struct cause_budget *budget,
     if (!target_can(subject->options.target, HAS_VIRTUAL_TIME)) {
         return OBSTACLE_REAL_PROCESSES;
     }
-    if (subject->options.apps.member.render != NULL && !budget->is_given) {
+    if (pods_are_rendered(&subject->options.apps.member) && !budget->is_given) {
         return OBSTACLE_SIDE_EFFECTS;
     }
     if (budget->is_interrupted) {

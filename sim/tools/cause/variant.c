@@ -54,6 +54,7 @@ static enum step_role role_of(const struct action *a, bool is_random)
                    ? change
                    : ROLE_OTHER;
     case ACTION_START: return is_plain_start(a) ? ROLE_OTHER : change;
+    case ACTION_UPGRADE:
     case ACTION_DNS: return change;
     case ACTION_TLS: return action_end_of(a) != ENDS_AT_ONCE ? ROLE_FAULT : change;
     default: return ROLE_FAULT;

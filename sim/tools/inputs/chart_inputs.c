@@ -29,7 +29,10 @@ bool chart_inputs_check(struct app_commands *apps, struct messages *messages)
     const struct pod_commands *given = &apps->member;
     const char *problem = NULL;
     const char *culprit = chart_inputs_pod_option(given);
-    if (given->generated != NULL && given->render == NULL) {
+    if (given->upgrade_from != NULL && !pods_have_chart(given)) {
+        problem = "--upgrade-from needs the new release: --render COMMAND or --manifest FILE";
+        culprit = "--upgrade-from";
+    } else if (given->generated != NULL && !pods_are_rendered(given)) {
         problem = "--generated needs --render COMMAND";
         culprit = "--generated";
     } else if (!pods_have_chart(given)) {

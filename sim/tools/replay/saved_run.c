@@ -254,7 +254,7 @@ static bool inherit_options(const struct run_inputs *stored, struct run_inputs *
         const bool is_of_chart = row->object != NULL && strcmp(row->object, "chart") == 0;
         if (values.count == 0 || run_input_get(row, given, mem).count > 0 ||
             (is_of_chart && !pods_have_chart(pods)) ||
-            (strcmp(row->option, "--generated") == 0 && pods->render == NULL) ||
+            (strcmp(row->option, "--generated") == 0 && !pods_are_rendered(pods)) ||
             (row->is_from_config && has_own_config) ||
             (is_built_in && (row->group & RUN_INPUTS_SERVER) != 0)) {
             continue;

@@ -14,6 +14,7 @@ bool is_fault(const struct action *action)
     case ACTION_HEAL:
     case ACTION_EXIT:
     case ACTION_SAVE_DIR:
+    case ACTION_UPGRADE:
     case ACTION_BACKUP: return false;
     default: return true;
     }

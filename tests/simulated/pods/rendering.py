@@ -96,7 +96,7 @@ class Sizes(Case):
     def test_an_upgrade_cannot_change_what_is_immutable(self):
         frozen = manifest(POD, {"A": "nSIZE"}, replicas="SIZE").replace('"data": {', '"immutable": true, "data": {')
         for text, field in (FIXED.replace("1Gi", "SIZEGi"), "volumeClaimTemplates"), (frozen, "data"):
-            self.check(GROWTH, text, f"`{field}` is immutable", code=UNDECIDED, options=RENDER)
+            self.check(GROWTH, text, f"pod/upgrade/refused-{field}", "is immutable", code=UNMET, options=RENDER)
 
     def test_a_suite_renders_before_its_runs(self):
         (self.dir / "m.yaml").write_text(FIXED)

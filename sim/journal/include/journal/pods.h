@@ -34,7 +34,21 @@ struct pod_event {
     int64_t failing_since_ns; /* of POD_EVENT_PROBE_KILL: when the first failed probe began */
 };
 
+/* What the step `upgrade` has done. Sets of pods have bit i for member i. */
+struct pod_upgrade {
+    bool is_applied;
+    int64_t began_ns;
+    int64_t finished_ns;   /* NEVER_NS: the timeline has ended before */
+    bool changes_template; /* of the pods */
+    bool changes_objects;  /* any that the pods use, also the StatefulSet */
+    uint64_t restarted;    /* the pods that the rollout has left, and that the step has deleted */
+    /* The images of etcd's container, if the upgrade changes it; the same binary ran for both. */
+    const char *image_before;
+    const char *image_after;
+};
+
 struct pod_record {
+    struct pod_upgrade upgrade;
     ARRAY(struct pod_event) events; /* by time */
     /* These continue the oracle's samples up to the survey, because pods go on changing the cluster
      * after the timeline. */

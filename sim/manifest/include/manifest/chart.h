@@ -37,6 +37,9 @@ bool chart_has_named(const struct chart *chart, const struct scenario *s);
 /* Renders the manifests that runs of this case can ask for. `chart` may be NULL. */
 void chart_prepare(struct chart *chart, const struct scenario *s);
 
+/* Returns why the step `upgrade` has nothing to apply, as a sentence; NULL: it has. `chart` may be
+ * NULL. */
+const char *chart_why_no_upgrade(const struct chart *chart);
 /* True if a container runs in the --image with this name. */
 bool chart_uses_image(const struct chart *chart, struct slice name);
 /* Of all manifests so far, without their generated values. */
@@ -51,7 +54,7 @@ struct slice chart_generated(const struct chart *chart);
 /* Returns the manifest for a pod that still has an earlier template of the release, with the
  * ConfigMaps and Secrets of its upgrade to `replicas`. Returns NULL and sets `why` if they do not
  * fit together. */
-const struct manifest *chart_outdated_pod(const struct chart *chart, size_t installed,
+const struct manifest *chart_outdated_pod(const struct chart *chart, struct release_key release,
                                           size_t replicas, uint64_t template_hash, struct mem *mem,
                                           const char **why);
 

@@ -129,7 +129,8 @@ struct manifest_service {
     const char *name;
     bool is_headless;
     bool publishes_not_ready;
-    uint64_t ordinals; /* a bit for each pod that its selector matches */
+    uint64_t ordinals;           /* a bit for each pod that its selector matches */
+    uint64_t installed_ordinals; /* in an upgrade, likewise with the labels of the installed pods */
     ARRAY(struct manifest_port) ports;
 };
 
@@ -162,6 +163,8 @@ struct manifest {
     int64_t min_ready_ns;
     bool deletes_scaled_claims;
     uint64_t template_hash; /* a change of it begins a rolling update */
+    uint64_t objects_hash;  /* of all objects that the pods use, without their metadata */
+    const char *image;      /* the reference of etcd's container */
     int64_t grace_ns;
     uint32_t fs_group;
     bool has_service_links;
@@ -175,10 +178,24 @@ struct manifest {
 /* The manifests of --manifest or --render. */
 struct chart;
 
-/* Return the manifest that installs so many replicas, and that which upgrades such a release. They
- * return NULL if there is none, and then set `why` to a sentence. */
-const struct manifest *chart_install(const struct chart *chart, size_t replicas, const char **why);
-const struct manifest *chart_upgrade(const struct chart *chart, size_t installed, size_t replicas,
-                                     const char **why);
+struct scenario;
+
+/* Selects the installation of a case. */
+struct release_key {
+    size_t replicas;
+    bool is_upgraded; /* the case has the step `upgrade`, so it begins from --upgrade-from */
+};
+
+struct rendered {
+    const struct manifest *manifest; /* NULL: there is none */
+    const char *why;                 /* a sentence, if there is none */
+    /* If that is the chart's fault, a word for the fingerprint, such as "refused-selector". */
+    const char *flaw;
+};
+
+struct release_key release_of_case(const struct scenario *s);
+struct rendered chart_install(const struct chart *chart, struct release_key release);
+struct rendered chart_upgrade(const struct chart *chart, struct release_key release,
+                              size_t replicas);
 
 #endif

@@ -176,6 +176,7 @@ struct pod_commands {
     /* In place of the fields above, manifests can describe the pods. */
     struct text_list manifests;
     const char *render;         /* runs on the real machine; NULL: none */
+    const char *upgrade_from;   /* likewise; it prints the release that an upgrade begins from */
     const char *generated;      /* the ID of the random values in its outputs; NULL: none */
     struct text_list left_out;  /* KIND/NAME of objects and containers */
     const char *container;      /* [STATEFULSET/]NAME; NULL: the one that runs etcd */
@@ -187,6 +188,12 @@ struct pod_commands {
 static inline bool pods_have_chart(const struct pod_commands *member)
 {
     return member->manifests.count > 0 || member->render != NULL;
+}
+
+/* True if a command on the real machine prints a manifest. */
+static inline bool pods_are_rendered(const struct pod_commands *member)
+{
+    return member->render != NULL || member->upgrade_from != NULL;
 }
 
 /* False if Quorate starts the members itself. */

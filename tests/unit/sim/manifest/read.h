@@ -91,7 +91,12 @@ static inline const struct manifest *try_parts(void **state, struct parts parts,
     if (parts.warnings != NULL) {
         *parts.warnings = text_list_join(chart_warnings(chart), "\n", text.mem);
     }
-    return chart != NULL ? chart_install(chart, 3, why) : NULL;
+    if (chart == NULL) {
+        return NULL;
+    }
+    const struct rendered installed = chart_install(chart, (struct release_key){.replicas = 3});
+    *why = installed.why;
+    return installed.manifest;
 }
 
 static inline const struct manifest *read_parts(void **state, struct parts parts)

@@ -99,10 +99,13 @@ struct pods {
     struct pod_network *network;     /* see network.h */
     struct pod all[SCENARIO_MEMBERS_MAX];
     uint64_t replicas;         /* the members whose pods should exist */
-    unsigned revision;         /* 1, plus the number of changes of `replicas` */
+    uint64_t outdated;         /* pods that `kubectl rollout restart` has yet to replace */
+    unsigned revision;         /* 1, plus the number of upgrades and changes of `replicas` */
     const struct chart *chart; /* NULL: the pods have a start command */
     const struct manifest *installed;
-    bool lacks_manifest; /* the chart cannot run at the size that the scenario wants */
+    bool lacks_manifest;            /* the chart cannot run at the size that the scenario wants */
+    struct rendered failed_upgrade; /* if that is the chart's fault */
+    int64_t failed_upgrade_ns;
     struct timeline *t;
     struct engine_event reconcile;
     struct engine_event stuck;

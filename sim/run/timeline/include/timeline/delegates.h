@@ -12,6 +12,8 @@ struct pod_delegate {
     /* Returns the members whose pods run, stop, or wait for a restart. */
     uint64_t (*active)(const struct timeline *t);
     void (*scale)(struct timeline *t, uint64_t set, bool adds);
+    /* Carries out this step, which upgrades the chart. */
+    void (*upgrade)(struct timeline *t, size_t index);
     /* Deletes the pod, and then calls member_finish_stop. */
     void (*stop)(struct timeline *t, const struct member *m, bool is_rolling);
     /* SIGNAL_KILL also keeps the pod from restarting until a step starts it. */

@@ -1,0 +1,109 @@
+/* The step `upgrade`. It applies the chart's manifest, waits for the rollout, and then restarts the
+ * pods that have yet to meet what it has changed. */
+#include "impl.h"
+
+#define LOOK_NS (100 * MS_NS)
+/* After this time the running containers have the new files of their ConfigMaps and Secrets. */
+#define SYNC_NS (MIN_NS + SEC_NS)
+
+struct upgrade {
+    struct pods *pods;
+    struct pod_upgrade *record;
+    size_t step;
+    unsigned generations[SCENARIO_MEMBERS_MAX]; /* of the pods when it began */
+    bool restarts; /* the rollout is over, and the restarts have begun */
+    struct engine_event look;
+};
+
+static uint64_t replaced_pods(const struct upgrade *u)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < u->pods->t->member_count; i++) {
+        set |= u->pods->all[i].generation != u->generations[i] ? bit(i) : 0;
+    }
+    return set & u->pods->replicas;
+}
+
+static void tell(const struct upgrade *u, const char *text)
+{
+    journal_add_row(u->pods->t->journal, ROW_PLAIN, "upgrade", text);
+}
+
+static void finish(struct upgrade *u)
+{
+    struct timeline *t = u->pods->t;
+    u->record->finished_ns = journal_now(t->journal);
+    t->journal->steps[u->step].got = "";
+    step_finish(t, u->step);
+}
+
+/* With OnDelete or a partition, an operator deletes one pod at a time, and waits for its member. */
+static void restart(struct upgrade *u, uint64_t set)
+{
+    struct pods *pods = u->pods;
+    const bool is_rolled = pods_are_rolled_by_controller(pods);
+    if (!u->restarts) {
+        u->restarts = true;
+        tell(u, is_rolled ? "restarts the pods, as `kubectl rollout restart` does"
+                          : "deletes the pods that the controller has left, one at a time");
+    }
+    struct pod *last = &pods->all[63 - __builtin_clzll(set)];
+    if (is_rolled) {
+        u->record->restarted |= set;
+        pods->outdated = set;
+        controller_wake(pods);
+    } else if (members_have_joined(pods->t, pods->replicas)) {
+        u->record->restarted |= bit(last->ordinal);
+        pod_tell(last, "its pod is deleted by hand");
+        pod_delete(last, POD_EVENT_DELETED);
+        controller_request(last);
+    }
+}
+
+static void look(struct engine_event *event)
+{
+    struct upgrade *u = container_of(event, struct upgrade, look);
+    struct pods *pods = u->pods;
+    struct pod_upgrade *record = u->record;
+    struct timeline *t = pods->t;
+    const int64_t now_ns = journal_now(t->journal);
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (pods_are_ready(t, pods->replicas)) {
+        const uint64_t left = pods->replicas & ~replaced_pods(u);
+        if (left == 0 || !record->changes_objects) {
+            finish(u);
+            return;
+        }
+        if (now_ns >= record->began_ns + SYNC_NS) {
+            restart(u, left);
+        }
+    }
+    pods_schedule(t, event, LOOK_NS, look);
+}
+
+void upgrade_begin(struct timeline *t, size_t step)
+{
+    struct pods *pods = t->pods;
+    const struct manifest *before = pods->manifest;
+    if (!pods_upgrade(pods, pods->replicas)) {
+        return;
+    }
+    struct upgrade *u = mem_alloc(t->mem, sizeof(*u));
+    *u = (struct upgrade){.pods = pods, .record = &t->journal->pods->upgrade, .step = step};
+    *u->record = (struct pod_upgrade){
+        .is_applied = true,
+        .began_ns = journal_now(t->journal),
+        .finished_ns = NEVER_NS,
+        .changes_template = pods->manifest->template_hash != before->template_hash,
+        .changes_objects = pods->manifest->objects_hash != before->objects_hash};
+    for (size_t i = 0; i < t->member_count; i++) {
+        u->generations[i] = pods->all[i].generation;
+    }
+    if (!u->record->changes_template) {
+        tell(u, "leaves the pod template as it is, so it replaces no pod");
+    }
+    t->journal->steps[step].got = "the rollout had not finished when the run ended";
+    pods_schedule(t, &u->look, LOOK_NS, look);
+}

@@ -3,6 +3,7 @@
 #include "base/fmt.h"
 #include "journal/accepted.h"
 #include "journal/client_damage.h"
+#include "journal/runbook_warnings.h"
 
 static int64_t share(const struct journal *journal, enum oracle_state state)
 {
@@ -133,8 +134,8 @@ struct run_summary journal_summary(const struct journal *journal)
     for (size_t i = 0; i < journal->s->step_count && journal->broken.event == 0; i++) {
         sum.has_unfinished_step |= journal->steps[i].is_left_over;
     }
-    for (size_t i = 0; i < journal->caveats.count; i++) {
-        sum.caveats |= bit(journal->caveats.items[i].kind);
+    ARRAY_EACH (caveat, journal->caveats) {
+        sum.caveats |= is_runbook_warning(journal, caveat) ? 0 : bit(caveat->kind);
     }
     if (worst != NULL) {
         sum.verdict = worst->verdict;

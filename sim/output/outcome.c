@@ -1,7 +1,9 @@
 /* The outcome of a run, and the answer of a question, on a terminal and in a results file. */
 #include "impl.h"
 
+#include "base/each.h"
 #include "base/json.h"
+#include "journal/runbook_warnings.h"
 
 struct run_outcome output_outcome(const struct journal *journal)
 {
@@ -81,9 +83,11 @@ void output_answer(const struct scenario *s, bool in_doubt, struct buf *out)
 
 void write_remarks(const struct journal *journal, struct buf *out)
 {
-    for (size_t i = 0; i < journal->caveats.count; i++) {
-        if (!caveat_is_not_done(journal->caveats.items[i].kind)) {
-            add_line(LABEL_CAVEAT "\t", journal->caveats.items[i].text, out);
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (is_runbook_warning(journal, caveat)) {
+            add_line("warning\t", caveat->text, out);
+        } else if (!caveat_is_not_done(caveat->kind)) {
+            add_line(LABEL_CAVEAT "\t", caveat->text, out);
         }
     }
     add_answer(journal->given, journal->failures.count > 0, out);

@@ -10,6 +10,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "figures/no_space.h"
+#include "journal/runbook_warnings.h"
 #include "manifest/warnings.h"
 #include "rules/sums.h"
 #include "rules/triggers.h"
@@ -153,15 +154,18 @@ static bool is_prominent(const struct caveat *caveat)
 }
 
 /* True for the caveats that short outputs only count. */
-static bool is_minor(const struct caveat *caveat)
+static bool is_minor(const struct journal *journal, const struct caveat *caveat)
 {
-    return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat);
+    return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat) &&
+           !is_runbook_warning(journal, caveat);
 }
 
 static void print_prominent_caveats(struct printing *t)
 {
     ARRAY_EACH (caveat, t->journal->caveats) {
-        if (is_prominent(caveat)) {
+        if (is_runbook_warning(t->journal, caveat)) {
+            print_counted(t, LABEL_WARNING, caveat->text, 1);
+        } else if (is_prominent(caveat)) {
             print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);
         }
     }
@@ -171,7 +175,7 @@ static void print_caveats(struct printing *t)
 {
     for (size_t i = 0; i < t->journal->caveats.count; i++) {
         const struct caveat *caveat = &t->journal->caveats.items[i];
-        if (is_minor(caveat) && (t->story || !caveat->is_routine)) {
+        if (is_minor(t->journal, caveat) && (t->story || !caveat->is_routine)) {
             print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);
         }
     }
@@ -182,7 +186,7 @@ static size_t count_caveats(const struct journal *journal)
     size_t count = 0;
     for (size_t i = 0; i < journal->caveats.count; i++) {
         const struct caveat *caveat = &journal->caveats.items[i];
-        count += is_minor(caveat) && !caveat->is_routine;
+        count += is_minor(journal, caveat) && !caveat->is_routine;
     }
     return count;
 }
@@ -688,11 +692,27 @@ static void json_shares(const struct run_summary *sum, struct json *j)
     json_object_end(j);
 }
 
+static void json_runbook_warnings(const struct journal *journal, struct json *j)
+{
+    if (!journal->s->runbook) {
+        return;
+    }
+    json_key_array(j, "runbook_warnings");
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (is_runbook_warning(journal, caveat)) {
+            json_cstr(j, caveat->text);
+        }
+    }
+    json_array_end(j);
+}
+
 static void json_caveats(const struct journal *journal, struct json *j)
 {
     json_key_array(j, "caveats");
-    for (size_t i = 0; i < journal->caveats.count; i++) {
-        const struct caveat *caveat = &journal->caveats.items[i];
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (is_runbook_warning(journal, caveat)) {
+            continue;
+        }
         json_object(j);
         json_key_cstr(j, "kind", caveat_name(caveat->kind));
         json_key_u64(j, "count", caveat->count);
@@ -776,6 +796,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_holdings(journal, &j);
     json_shares(&sum, &j);
     json_caveats(journal, &j);
+    json_runbook_warnings(journal, &j);
     left_out_json(journal->options.apps.member.left_out, &j);
     json_chart_warnings(journal, &j);
     json_refusals(journal, &j);

@@ -84,23 +84,7 @@ bool reports_success(const struct journal *journal)
     return last->end == ATTEMPT_EXITED && last->exit_code == 0;
 }
 
-static void add_unfinished(struct journal *journal, const char *text)
-{
-    const char *before = journal->runbook->unfinished;
-    journal->runbook->unfinished =
-        before != NULL ? text_printf(journal->mem, "%s; %s", before, text) : text;
-    journal->runbook->unfinished_caveat = before != NULL ? NULL : text;
-}
-
-void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
-                        const char *text)
-{
-    add_unfinished(journal, text);
-    rule_exempted_as(journal, rule, exemption, text, 1);
-}
-
 void warn_of(struct journal *journal, const char *text)
 {
-    add_unfinished(journal, text);
     journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
 }

@@ -26,9 +26,6 @@ static inline const char *unless_wrapped(const char *line, const char *wrapped)
     return strchr(wrapped, '\n') == NULL ? line : NULL;
 }
 
-/* Applies the exemption, and adds the text to what the table shows as unfinished. */
-void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
-                        const char *text);
 /* Returns the last change of one of these kinds up to the time. `member` is the one that it has to
  * concern; SIZE_MAX: any. */
 struct cause cause_before(const struct journal *journal, unsigned kinds, size_t member,

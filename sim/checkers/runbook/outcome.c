@@ -188,23 +188,21 @@ static void check_success(struct journal *journal)
         add_removed(journal, &remains);
     }
     if (remains.words.len > 0) {
-        struct runbook_record *record = journal->runbook;
-        record->unfinished = buf_cstr(&remains.words);
-        record->unfinished_caveat =
-            text_printf(journal->mem, "the runbook reports success, but %s", record->unfinished);
-        journal_add_caveat(journal, CAVEAT_UNFINISHED, record->unfinished_caveat, 1);
+        warn_of(journal, text_printf(journal->mem, "the runbook reports success, but %s",
+                                     buf_cstr(&remains.words)));
     }
     if (down != 0) {
-        warn_of_unfinished(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_DOWN_BEFORE,
-                           text_printf(journal->mem, "the runbook leaves %s down, as it found it",
-                                       names_of(journal, down)));
+        rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_DOWN_BEFORE,
+                         text_printf(journal->mem, "the runbook leaves %s down, as it found it",
+                                     names_of(journal, down)),
+                         1);
     }
     check_reboots(journal);
 }
 
 static void warn_of_error(struct journal *journal, int exit_code)
 {
-    struct runbook_record *record = journal->runbook;
+    const struct runbook_record *record = journal->runbook;
     struct remains remains = remains_of_absent(journal, 0);
     remains_add_flaws(journal, &remains);
     add_removed(journal, &remains);
@@ -214,12 +212,10 @@ static void warn_of_error(struct journal *journal, int exit_code)
                     text_printf(journal->mem, "every member serves; it got as far as command %zu",
                                 record->commands.count));
     }
-    record->unfinished = buf_cstr(&remains.words);
-    record->unfinished_caveat =
-        text_printf(journal->mem, "the runbook stopped safely with exit code %d: %s", exit_code,
-                    record->unfinished);
     rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_STOPPED_SAFELY,
-                     record->unfinished_caveat, 1);
+                     text_printf(journal->mem, "the runbook stopped safely with exit code %d: %s",
+                                 exit_code, buf_cstr(&remains.words)),
+                     1);
 }
 
 static bool check_ends_in_time(struct journal *journal, const struct runbook_attempt *last)

@@ -88,17 +88,19 @@ void check_reboots(struct journal *journal)
                                 reboot->skipped_unit));
         }
         if (reboot->result == REBOOT_NO_UNIT) {
-            warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NO_UNIT,
-                               text_printf(journal->mem,
-                                           "no unit has started %s, so a reboot may leave it down",
-                                           name));
+            rule_exempted_as(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NO_UNIT,
+                             text_printf(journal->mem,
+                                         "no unit has started %s, so a reboot may leave it down",
+                                         name),
+                             1);
         } else if (has_returned && reboot->new_settings == NULL) {
             rule_held(journal, RULE_RUNBOOK_REBOOT);
         } else if (has_returned && !reboot->had_stale_start &&
                    !was_started_after_its_changes(journal, reboot->member)) {
-            warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NOT_RESTARTED,
-                               text_printf(journal->mem, "only a reboot of %s has loaded %s", name,
-                                           reboot->new_settings));
+            rule_exempted_as(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NOT_RESTARTED,
+                             text_printf(journal->mem, "only a reboot of %s has loaded %s", name,
+                                         reboot->new_settings),
+                             1);
         } else if ((reported & KIND(reboot->result)) == 0) {
             reported |= KIND(reboot->result);
             fail_reboot(journal, reboot);

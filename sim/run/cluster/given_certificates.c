@@ -156,7 +156,7 @@ static void follow_renewals(struct given_tls *tls)
     tls->has_compared_renewals = journal->phase >= RUN_SETTLING;
     if (tls->has_compared_renewals && names[0].len > 0 && names[1].len > 0) {
         journal_add_caveat(
-            journal, CAVEAT_UNTESTED,
+            journal, CAVEAT_UNFINISHED,
             text_printf(journal->mem, "the runbook has replaced certificates of %s, but none of %s",
                         buf_cstr(&names[1]), buf_cstr(&names[0])),
             1);

@@ -261,6 +261,7 @@ static void note_doubts(const struct check *c, const struct member *m)
 {
     const struct parsed_end *end = &c->ends[m->index][END_CLIENT_PORT];
     const char *caveat = NULL;
+    enum caveat_kind kind = CAVEAT_UNTESTED;
     if (*flag_of(m, "client-crl-file") != '\0' ||
         *flag_of(m, "client-cert-allowed-hostname") != '\0') {
         refuse(c, m, "it has client-crl-file or client-cert-allowed-hostname",
@@ -270,12 +271,13 @@ static void note_doubts(const struct check *c, const struct member *m)
                "if they trust another CA, add it to that file");
     } else if (c->issued_ca != NULL && !is_signed_by(c, end, c->issued_ca)) {
         caveat = "the script has replaced the CA, so clients need the new one";
+        kind = CAVEAT_UNFINISHED;
     } else if (c->issued_ca == NULL && end->trusted == NULL) {
         caveat = "members have no trusted-ca-file, so the CA of their cert-file was not checked";
     }
     if (caveat != NULL && !c->tls->has_caveat) {
         c->tls->has_caveat = true;
-        journal_add_caveat(c->journal, CAVEAT_UNTESTED, caveat, 1);
+        journal_add_caveat(c->journal, kind, caveat, 1);
     }
 }
 

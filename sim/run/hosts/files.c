@@ -72,7 +72,7 @@ void files_note_binary(struct host *host, const struct member_launch *launch)
         const char *path = text_printf(host->journal->mem, "%s/etcd", usual[i]);
         if (strcmp(usual[i], bin_dir_of(host)) != 0 &&
             machine_disk_inode(host->machine, path + 1) != 0) {
-            journal_add_caveat(host->journal, CAVEAT_UNTESTED,
+            journal_add_caveat(host->journal, CAVEAT_UNFINISHED,
                                text_printf(host->journal->mem,
                                            "the runbook has written %s, but members ran the old "
                                            "%s; if your unit runs the former, use --bin-dir %s",

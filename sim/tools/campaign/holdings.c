@@ -4,7 +4,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/holdings.h"
-#include "journal/journal.h"
+#include "journal/runbook_warnings.h"
 
 #define WARNINGS_MAX 8
 
@@ -54,7 +54,7 @@ void holdings_pack(const struct journal *journal, struct buf *out)
         buf_printf(out, "%c\n", LINE_ALL_HELD);
     }
     ARRAY_EACH (caveat, journal->caveats) {
-        if (caveat->kind == CAVEAT_APPLICATION) {
+        if (caveat->kind == CAVEAT_APPLICATION || is_runbook_warning(journal, caveat)) {
             buf_printf(out, "%c%.*s\n",
                        caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING,
                        (int)strcspn(caveat->text, "\n"), caveat->text);

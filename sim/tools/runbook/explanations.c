@@ -1,11 +1,9 @@
-/* What a case says beside its rating: the runbook's error, why members are down, and its caveats.
- */
+/* What a case says beside its rating: the runbook's error, and why members are down. */
 #define _GNU_SOURCE /* for strcasestr */
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 #include "journal/runbook.h"
-#include "output/output.h"
 
 static bool reads_as_error(struct slice line, struct mem *mem)
 {
@@ -123,31 +121,10 @@ static void write_down_members(const struct journal *journal, struct buf *out)
     buf_add_u8(out, '\0');
 }
 
-static void write_caveat(const char *text, struct buf *out)
-{
-    for (struct slice rest = slice_str(text); rest.len > 0;) {
-        text_printable(out, slice_cut(&rest, '\n'));
-        buf_add_u8(out, rest.len > 0 ? ' ' : '\n');
-    }
-}
-
 void explanation_write(const struct journal *journal, struct buf *out)
 {
     write_error(journal, out);
     write_down_members(journal, out);
-    const char *own = journal->runbook->unfinished_caveat;
-    write_caveat(own != NULL ? own : "", out);
-    buf_add_u8(out, '\0');
-    ARRAY_EACH (caveat, journal->caveats) {
-        if (!caveat->is_routine && !caveat_is_not_done(caveat->kind)) {
-            write_caveat(caveat->text, out);
-        }
-    }
-    ARRAY_EACH (entry, journal->not_done) {
-        write_caveat(entry->text, out);
-    }
-    output_campaign_notes(journal, slice_str(""), out);
-    buf_add_u8(out, '\0');
 }
 
 static const char *cut_text(struct mem *mem, struct slice *rest, char end)
@@ -161,22 +138,6 @@ void case_take_explanation(struct runbook_table *table, struct table_case *c, st
     c->error = cut_text(table->mem, rest, '\0');
     c->last_line = cut_text(table->mem, rest, '\0');
     c->down = cut_text(table->mem, rest, '\0');
-    struct slice own = slice_cut(rest, '\0');
-    own = slice_cut(&own, '\n');
-    c->own_caveat = SIZE_MAX;
-    c->caveats.count = 0;
-    for (struct slice lines = slice_cut(rest, '\0'); lines.len > 0;) {
-        const char *text = cut_text(table->mem, &lines, '\n');
-        size_t i = 0;
-        while (i < table->caveats.count && strcmp(table->caveats.items[i], text) != 0) {
-            i++;
-        }
-        if (i == table->caveats.count) {
-            *ARRAY_PUSH(table->mem, table->caveats) = text;
-        }
-        *ARRAY_PUSH(table->mem, c->caveats) = i;
-        c->own_caveat = slice_eq_str(own, text) ? i : c->own_caveat;
-    }
 }
 
 void case_write_explanation(const struct table_case *c, struct buf *out)
@@ -195,27 +156,4 @@ void case_write_explanation(const struct table_case *c, struct buf *out)
         buf_printf(out, "%sits last line: %s", differs ? "\n" : "; ", c->last_line);
     }
     buf_add_u8(out, '\n');
-}
-
-static bool has_caveat(const struct table_case *c, size_t caveat)
-{
-    ARRAY_EACH (index, c->caveats) {
-        if (*index == caveat) {
-            return true;
-        }
-    }
-    return false;
-}
-
-const char *table_caveat_cases(const struct runbook_table *table, size_t caveat)
-{
-    struct buf names = {.mem = table->mem};
-    size_t count = 0;
-    ARRAY_EACH (c, table->cases) {
-        const bool is_warning = c->rating == RATING_WARNING && c->own_caveat == caveat;
-        if (has_caveat(c, caveat) && !is_warning) {
-            buf_printf(&names, "%s%s", text_comma(count++), c->name);
-        }
-    }
-    return count == table->cases.count ? "all cases" : buf_cstr(&names);
 }

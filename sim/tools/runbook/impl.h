@@ -21,7 +21,7 @@ struct table_row {
 /* What a case says about the runbook, from best to worst. Known bugs of etcd have no part in it. */
 enum case_rating {
     RATING_OK,
-    RATING_WARNING, /* it has passed, and the runbook has not finished its work */
+    RATING_WARNING, /* it has passed, with a finding about the runbook */
     RATING_KNOWN,   /* it has only failures that --known accepts */
     RATING_NOT_RUN,
     RATING_UNDECIDED,
@@ -45,14 +45,13 @@ struct table_case {
     enum verdict own_verdict; /* likewise, and without known bugs of etcd */
     ARRAY(size_t) bugs;       /* indexes in runbook_table.bugs */
     const char *fingerprint;  /* "": it has passed */
-    const char *text;         /* the failure or the warning, in lines; "": there is none */
-    const char *tail;         /* the last lines of the runbook that `text` quotes; "": none */
-    const char *culprit;      /* the text of the command at fault; "": none */
-    const char *last_line;    /* that the last attempt printed, on stdout or stderr; "": none */
-    const char *error;        /* of that attempt, if it has failed; "": none was found */
+    const char *text;      /* the failure, or else case_new_warnings, in lines; "": there is none */
+    const char *tail;      /* the last lines of the runbook that `text` quotes; "": none */
+    const char *culprit;   /* the text of the command at fault; "": none */
+    const char *last_line; /* that the last attempt printed, on stdout or stderr; "": none */
+    const char *error;     /* of that attempt, if it has failed; "": none was found */
     const char *down; /* a line for each member that does not run at the end, with the reason */
-    ARRAY(size_t) caveats; /* indexes in runbook_table.caveats */
-    size_t own_caveat;     /* the one of them that repeats its warning; SIZE_MAX: none */
+    ARRAY(size_t) remarks; /* indexes in runbook_table.remarks */
     bool has_declined;     /* to begin, which fails the run but not the cell */
     int exit_code;         /* of the last attempt; -1: it has not exited */
     int64_t outage_ns;     /* the longest one of writes, or NOT_MEASURED */
@@ -69,6 +68,12 @@ struct table_bug {
     bool counts;      /* false: --known or `known-stalls: warn` accepts it in all of them */
 };
 
+/* A warning or a caveat that some cases have; see journal/runbook_warnings.h. */
+struct table_remark {
+    const char *text;
+    bool is_warning;
+};
+
 struct runbook_table {
     struct mem *mem;
     struct table_options options;
@@ -77,7 +82,7 @@ struct runbook_table {
     ARRAY(struct table_case) cases; /* the one without faults, and then the others by their rows */
     ARRAY(struct table_bug) bugs;
     struct added_flags added_flags;
-    ARRAY(const char *) caveats;
+    ARRAY(struct table_remark) remarks;
     uint64_t voters; /* that the runbook leaves without faults; 0: it has failed */
     bool is_backup;  /* without faults, it does nothing but leave a backup */
     const char *gap; /* a sentence that says which cases are missing, and why; NULL: none is */
@@ -98,13 +103,24 @@ const char *row_title(const struct runbook_table *table, const struct table_row 
 const char *row_command(const struct runbook_table *table, const struct table_row *row);
 
 /* explanations.c */
-/* Appends the runbook's error, why members are down, and the caveats, for case_take_explanation. */
+/* Appends the runbook's error and why members are down, for case_take_explanation. */
 void explanation_write(const struct journal *journal, struct buf *out);
 void case_take_explanation(struct runbook_table *table, struct table_case *c, struct slice *rest);
 /* Appends lines about the members that are down, and about the runbook's exit. */
 void case_write_explanation(const struct table_case *c, struct buf *out);
-/* Returns the names of the cases that have the caveat, except as their warning; "": none has. */
-const char *table_caveat_cases(const struct runbook_table *table, size_t caveat);
+
+/* remarks.c */
+/* The second reads what the first has appended to the description of a run. */
+void remarks_describe(const struct journal *journal, struct buf *out);
+void case_take_remarks(struct runbook_table *table, struct table_case *c, struct slice *rest);
+void case_add_remark(struct runbook_table *table, struct table_case *c, struct slice text,
+                     bool is_warning);
+/* Returns a line for each warning that the case without faults lacks. If it lacks none, returns the
+ * lines of that case. "": the case has no warning. */
+const char *case_new_warnings(const struct runbook_table *table, const struct table_case *c);
+/* Returns the names of the cases that have the remark; "": none has. A warning is left out for the
+ * cases that are rated by it. */
+const char *table_remark_cases(const struct runbook_table *table, size_t remark);
 
 /* grid.c */
 #define TABLE_COLUMNS 100

@@ -53,7 +53,7 @@ static void write_grid(const struct runbook_table *table, struct buf *out)
 {
     buf_add_str(out, "<h2>Commands and faults</h2>\n<p class=\"quiet\">The time is the longest "
                      "outage of writes; <em>down</em>: it lasted until the end. A warning means "
-                     "that the runbook failed, and left a cluster that serves.</p>\n"
+                     "that the cluster serves, but the runbook gave up or left a flaw.</p>\n"
                      "<div class=\"wide\"><table>\n<tr><th class=\"n\"></th><th>command");
     for (enum fault_column column = 0; column < FAULT_COLUMNS; column++) {
         if (table_has_column(table, column)) {
@@ -119,14 +119,15 @@ static void write_bug(const struct runbook_table *table, size_t index, struct bu
     buf_add_str(out, "</div>\n");
 }
 
-static void write_caveats(const struct runbook_table *table, struct buf *out)
+static void write_remarks(const struct runbook_table *table, bool are_warnings, struct buf *out)
 {
-    const char *heading = "<h2>Caveats</h2>\n";
-    for (size_t i = 0; i < table->caveats.count; i++) {
-        const char *cases = table_caveat_cases(table, i);
-        if (*cases != '\0') {
+    const char *heading = are_warnings ? "<h2>Further warnings</h2>\n" : "<h2>Caveats</h2>\n";
+    for (size_t i = 0; i < table->remarks.count; i++) {
+        const struct table_remark *remark = &table->remarks.items[i];
+        const char *cases = table_remark_cases(table, i);
+        if (remark->is_warning == are_warnings && *cases != '\0') {
             buf_add_str(out, heading);
-            say(out, "<p>", table->caveats.items[i]);
+            say(out, "<p>", remark->text);
             say(out, "<br><span class=\"quiet\">in: ", cases);
             buf_add_str(out, "</span></p>\n");
             heading = "";
@@ -190,7 +191,8 @@ void table_page(const struct runbook_table *table, struct buf *out)
     for (size_t i = 0; i < table->bugs.count; i++) {
         write_bug(table, i, out);
     }
-    write_caveats(table, out);
+    write_remarks(table, true, out);
+    write_remarks(table, false, out);
     buf_add_str(out, "<h2>Cases</h2>\n<div class=\"wide\"><table>\n<tr><th>case</th><th>result and "
                      "outage</th><th class=\"n\">exit code</th><th>replay</th></tr>\n");
     ARRAY_EACH (c, table->cases) {

@@ -41,20 +41,21 @@ static void add_bug(const struct runbook_table *table, size_t index, struct buf 
     }
 }
 
-static void add_caveats(const struct runbook_table *table, struct buf *out)
+static void add_remarks(const struct runbook_table *table, bool are_warnings, struct buf *out)
 {
     const char *gap = "\n";
-    for (size_t i = 0; i < table->caveats.count; i++) {
-        const char *cases = table_caveat_cases(table, i);
+    for (size_t i = 0; i < table->remarks.count; i++) {
+        const struct table_remark *remark = &table->remarks.items[i];
+        const char *cases = table_remark_cases(table, i);
         struct buf text = {.mem = table->mem};
-        if (*cases == '\0') {
+        if (remark->is_warning != are_warnings || *cases == '\0') {
             continue;
         }
-        buf_add_str(&text, table->caveats.items[i]);
+        buf_add_str(&text, remark->text);
         if (table_fault_cases(table) > 0) {
             buf_printf(&text, " (in %s)", cases);
         }
-        buf_printf(out, "%s%-*s", gap, LABEL_COLUMNS, "caveat");
+        buf_printf(out, "%s%-*s", gap, LABEL_COLUMNS, are_warnings ? "warning" : "caveat");
         text_wrap(out, buf_cstr(&text), LABEL_COLUMNS, TABLE_COLUMNS - LABEL_COLUMNS);
         gap = "";
     }
@@ -115,7 +116,8 @@ void table_write_findings(const struct runbook_table *table, struct buf *out)
     for (size_t i = 0; i < table->bugs.count; i++) {
         add_bug(table, i, out);
     }
-    add_caveats(table, out);
+    add_remarks(table, true, out);
+    add_remarks(table, false, out);
     buf_add_u8(out, '\n');
     if (table->gap != NULL) {
         table_write_indented(table->gap, 0, out);

@@ -13,7 +13,7 @@ const char *const rating_names[RATINGS] = {
     [RATING_NOT_RUN] = "not run", [RATING_UNDECIDED] = "undecided", [RATING_FAILED] = "failed"};
 
 /* The exit code plus 1; whether the run has lasted until its result could be checked; and then the
- * warning and the command at fault, each with its NUL, the versions and the explanation. */
+ * command at fault with its NUL, the versions, the explanation and the remarks. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
     const struct runbook_record *record = run_journal(run)->runbook;
@@ -22,8 +22,6 @@ void table_describe_run(const struct run *run, struct buf *out)
     const bool has_exited = last != NULL && last->end == ATTEMPT_EXITED;
     buf_add_u32(out, has_exited ? (uint32_t)last->exit_code + 1 : 0);
     buf_add_u8(out, run_journal(run)->survey.is_taken && !record->trial.is_cut);
-    buf_add_str(out, record->unfinished != NULL ? record->unfinished : "");
-    buf_add_u8(out, '\0');
     if (record->culprit != 0) {
         buf_add_str(out, runbook_command_title(run_journal(run),
                                                &record->commands.items[record->culprit - 1]));
@@ -31,6 +29,7 @@ void table_describe_run(const struct run *run, struct buf *out)
     buf_add_u8(out, '\0');
     versions_describe(run_journal(run), out);
     explanation_write(run_journal(run), out);
+    remarks_describe(run_journal(run), out);
 }
 
 bool case_has_bug(const struct table_case *c, size_t bug)
@@ -115,9 +114,10 @@ static void take_failures(struct runbook_table *table, struct table_case *c,
         const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
         if (has_declined(c, failure)) {
             c->has_declined = true;
-            c->text = *c->text != '\0' ? c->text
-                                       : "the runbook declined to begin, as a careful one may (a "
-                                         "replay tests no change, and says undecided)";
+            case_add_remark(table, c,
+                            slice_str("the runbook declined to begin, as a careful one may (a "
+                                      "replay tests no change, and says undecided)"),
+                            true);
             continue;
         }
         const bool counts = !known_has(table->options.known, run->s, failure);
@@ -155,12 +155,13 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     c->exit_code = (int)read_u32(&r) - 1;
     const bool is_checked = read_u8(&r) != 0;
     struct slice rest = read_bytes(&r, r.len);
-    c->text = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
     c->culprit = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
     case_take_versions(table, c, &rest);
     case_take_explanation(table, c, &rest);
+    case_take_remarks(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
     c->fingerprint = "";
+    c->text = "";
     c->tail = "";
     c->outage_ns = run->outcome->outage_ns;
     c->stays_down =
@@ -170,6 +171,9 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
         c->own_verdict = VERDICT_UNDECIDED;
         c->verdict = MAX(c->verdict, c->own_verdict);
         c->text = "the run ended early, so the result of the runbook was not checked";
+    }
+    if (*c->text == '\0') {
+        c->text = case_new_warnings(table, c);
     }
     c->trace_hash = run->summary->trace_hash;
     c->rating = rating_of(c);

@@ -1,6 +1,8 @@
 /* The rules about runbooks, on scripts that break them and on scripts that just keep them. */
 #define _DEFAULT_SOURCE
+#include "base/each.h"
 #include "journal/runbook.h"
+#include "journal/runbook_warnings.h"
 #include "on_etcd.h"
 
 #define FAST                                    \
@@ -40,15 +42,22 @@ static void fails(const char *text, const char *script, const char *fingerprint,
     teardown(&f);
 }
 
-/* `unfinished` is the warning, or "". */
-static void passes(const char *text, const char *script, const char *unfinished)
+/* `warning` is the beginning of one of the warnings; "": there is none. */
+static void passes(const char *text, const char *script, const char *warning)
 {
     struct fixture f;
     run_script(&f, text, script);
     const struct journal *journal = f.run->journal;
     assert_string_equal(journal->failures.count > 0 ? journal->failures.items[0].text : "", "");
-    assert_string_equal(journal->runbook->unfinished != NULL ? journal->runbook->unfinished : "",
-                        unfinished);
+    size_t count = 0;
+    bool is_found = false;
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (is_runbook_warning(journal, caveat)) {
+            count++;
+            is_found |= slice_starts_with(slice_str(caveat->text), warning);
+        }
+    }
+    assert_true(*warning != '\0' ? is_found : count == 0);
     teardown(&f);
 }
 
@@ -57,7 +66,8 @@ static void test_a_second_voter_takes_the_quorum_away_even_if_it_starts_at_once(
     (void)state;
     fails(ONE "runbook: true\n", ADD_N2(""), "runbook/quorum/add", 1, "2 voters, quorum 2, up: n1");
     BROKEN(RULE_RUNBOOK_QUORUM);
-    passes(ONE "runbook: true\n", ADD_N2("--learner"), "n2 is still a learner");
+    passes(ONE "runbook: true\n", ADD_N2("--learner"),
+           "the runbook reports success, but n2 is still a learner");
 }
 
 static void test_a_removed_member_may_be_stopped_at_once(void **state)
@@ -145,7 +155,7 @@ static void test_a_stopped_member_is_a_failure_only_if_success_is_reported(void 
 {
     (void)state;
     passes(THREE "timeline: [{lose-response: 1}]\n", "ssh n3 systemctl stop etcd; exit 3",
-           "the voter n3 does not run");
+           "the runbook stopped safely with exit code 3: the voter n3 does not run");
     EXEMPTED(EXEMPTION_STOPPED_SAFELY);
     fails(THREE, "ssh n3 systemctl stop etcd", "runbook/complete", 1, "the voter n3 does not run");
     BROKEN(RULE_RUNBOOK_COMPLETE);
@@ -230,7 +240,7 @@ static void test_only_a_real_restore_may_stop_the_cluster_and_drop_writes(void *
     struct fixture f;
     (void)state;
     passes(ONE "runbook: true\n", SAVE("n1") "sleep 1; " STOP("n1") RESTORE("1", "default", ""),
-           "");
+           "the restore drops");
     EXEMPTED(EXEMPTION_RESTORE_OUTAGE);
     EXEMPTED(EXEMPTION_AFTER_BACKUP);
     run_script(&f, ONE "runbook: true\n", SAVE("n1") STOP("n1") RESTORE("1", "other", ""));

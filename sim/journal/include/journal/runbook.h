@@ -146,10 +146,7 @@ struct runbook_record {
 
     /* What the checkers have found. */
     bool is_backup; /* it leaves a usable backup, and does not change the cluster */
-    const char
-        *unfinished; /* what a runbook that has failed has left, on one line; NULL: nothing */
-    const char *unfinished_caveat; /* the text of the caveat that says all of that; NULL: none */
-    size_t culprit;                /* the number of the command that has broken a rule; 0: none */
+    size_t culprit; /* the number of the command that has broken a rule; 0: none */
 };
 
 struct journal;

@@ -2,7 +2,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "scenario/holdings.h"
-#include "scenario/scenario.h"
+#include "scenario/runbook_effect.h"
 
 const char *app_commands_find(const struct app_commands *commands, const char *name)
 {
@@ -34,6 +34,13 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
 {
     struct position at = {0};
     size_t count = holdings_check_options(commands, s, &at, out);
+    size_t index = 0;
+    const char *refusal = runbook_effect_refusal(commands, s, out->mem, &index);
+    if (refusal != NULL) {
+        at = s->runbook ? s->runbook_at : (struct position){1, 1};
+        buf_printf(out, "%s:%d:%d: --effect: %s\n", s->path, at.line, at.column, refusal);
+        count++;
+    }
     if (s->pod_domain != NULL && !members_are_pods(&commands->member)) {
         buf_printf(out,
                    "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND, "

@@ -155,14 +155,6 @@ static void read_env(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-/* Does nothing when map_read calls it: the instances have to exist first. */
-static void read_later(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 static const struct key_rule app_keys[] = {
     {"tool", tool_read, "=etcdctl | =grpc-proxy | =gateway",
      "Runs this tool of the etcd under test, in place of a command from --app"},

@@ -93,14 +93,6 @@ static bool is_option(const char *key)
     return false;
 }
 
-/* Does nothing when map_read calls it: read_call reads the request afterwards. */
-static void read_later(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 /* Reads the method and the options of a call. Returns the index of the method, and sets *request;
  * -1 after a mistake. */
 static int read_method(struct parser *p, const struct tree *t, struct call_item *item,

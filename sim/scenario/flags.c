@@ -77,12 +77,10 @@ const char *flag_short_name(const char *name)
     return name[0] == prefix[0] && strncmp(name, prefix, len) == 0 ? name + len : name;
 }
 
-/* Returns election-timeout also for --election-timeout, election_timeout and ETCD_ELECTION_TIMEOUT.
- */
-static const char *usual_name(struct parser *p, const struct tree *key)
+const char *flag_usual_name(const char *text, struct mem *mem)
 {
-    const char *word = key->text + strspn(key->text, "-");
-    char *name = text_copy(p->mem, word + (slice_starts_with(slice_str(word), "ETCD_") ? 5 : 0));
+    const char *word = text + strspn(text, "-");
+    char *name = text_copy(mem, word + (slice_starts_with(slice_str(word), "ETCD_") ? 5 : 0));
     for (char *c = name; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? '-' : *c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
     }
@@ -92,7 +90,7 @@ static const char *usual_name(struct parser *p, const struct tree *key)
 /* Returns the name as in the server's table. Reports a mistake and returns NULL if it has none. */
 static const char *read_name(struct parser *p, const struct tree *key)
 {
-    const char *word = usual_name(p, key);
+    const char *word = flag_usual_name(key->text, p->mem);
     const char *names[NAMES_MAX];
     size_t count = 0;
     for (const char *name; count < NAMES_MAX && (name = server_flag_name(count)) != NULL;) {
@@ -143,8 +141,9 @@ static void read_flag(struct parser *p, struct flag_list *list, const struct tre
     if (flag.name == NULL) {
         return;
     }
-    flag.written =
-        strstr(usual_name(p, key), flag.name) == NULL ? flag_short_name(flag.name) : NULL;
+    flag.written = strstr(flag_usual_name(key->text, p->mem), flag.name) == NULL
+                       ? flag_short_name(flag.name)
+                       : NULL;
     if (flag_impossible(flag.name) != NULL) {
         diagnostic_add(p->m, flag.at, "`%s` cannot be set: %s", flag.name,
                        flag_impossible(flag.name));

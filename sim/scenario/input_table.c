@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/macros.h"
 #include "scenario/inputs.h"
+#include "scenario/runbook_effect.h"
 #include "server/flags.h"
 
 #define AT(field) offsetof(struct run_inputs, field)
@@ -53,6 +54,20 @@ static bool continues_flag(struct slice value, const char *next)
         }
     }
     return is_list && !slice_starts_with(name, "experimental-");
+}
+
+/* The other commas belong to lists, as in add=n4,n5. */
+static bool begins_effect(const char *next)
+{
+    const size_t len = strspn(next, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    return len > 0 && next[len] == '=';
+}
+
+/* The options of an authentication token look like names. */
+static bool continues_effect(struct slice value, const char *next)
+{
+    return slice_eq_str(flag_name(value), "auth-token") &&
+           !runbook_effect_has_name(flag_name(slice_str(next)));
 }
 
 static const struct run_input rows[] = {
@@ -194,6 +209,20 @@ static const struct run_input rows[] = {
              "`mirror` that misses no revision. PREFIX=N counts the leased keys of all instances, "
              "or the instances that watch; `watch-by-leader` and `mirror-by-leader` ask only the "
              "leader; and NAME.KIND selects one of several applications"},
+    {.option = "--effect",
+     .placeholder = "NAME=VALUE",
+     .type = RUN_INPUT_LIST,
+     .at = AT(apps.effect),
+     .group = RUN_INPUTS_APPS,
+     .key = "effect_list",
+     .trust = TRUSTED_ALWAYS,
+     .is_pair = true,
+     .may_begin = begins_effect,
+     .continues = continues_effect,
+     .help = "what a runbook has to make true of every member; nothing else may change. The "
+             "names are version, add, remove, learner, voters, any flag of etcd, peer-urls, "
+             "client-urls, certificates=renewed, backup=true or [HOST:]PATH, keys=PREFIX for keys "
+             "that may change, revision=any, and `none` alone. It replaces a scenario's `effect`"},
     {.option = "--start-command",
      .placeholder = "COMMAND",
      .type = RUN_INPUT_POD_LINE,

@@ -43,13 +43,6 @@ static void read_clients(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-static void read_later(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 void load_op_rules(struct key_rule *rules, const char *form, bool recorded)
 {
     for (size_t i = 0; i < LOAD_OPS; i++) {

@@ -357,14 +357,6 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
     }
 }
 
-/* Does nothing when map_read calls it: nemesis_read reads the kinds afterwards. */
-static void read_later(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 static void read_walk_exits(struct parser *p, void *into, const struct tree *t)
 {
     read_set(p, t, "`kinds`", walk_exits, COUNT(walk_exits), &((struct walk_spec *)into)->exits);

@@ -171,9 +171,7 @@ static void read_settle(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-/* Does nothing when map_read calls it: read_root reads these keys afterwards, in an order in which
- * the names they use are known. */
-static void read_later(struct parser *p, void *into, const struct tree *t)
+void read_later(struct parser *p, void *into, const struct tree *t)
 {
     (void)p;
     (void)into;
@@ -441,6 +439,9 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     known_delay_find(p->s);
     placeholders_fill_flags(p);
     origin_read_learners(p, tree_get(root, "from"));
+    if (tree_get(tree_get(root, "runbook"), "effect") != NULL) {
+        runbook_effect_read(p, tree_get(tree_get(root, "runbook"), "effect"));
+    }
     if (nemesis != NULL) {
         nemesis_read(p, nemesis);
     } else if (scenario_is_consensus_swarm(p->s)) {

@@ -110,6 +110,10 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
 #define MAP_READ(p, t, what, rules, into) \
     map_read((p), (t), (what), (rules), sizeof(rules) / sizeof((rules)[0]), (into))
 
+/* Does nothing. It is for keys that are read after their map, once the names that they use are
+ * known. */
+void read_later(struct parser *p, void *into, const struct tree *t);
+
 /* The maps for whose unknown keys hints.c knows the right forms. */
 enum map_kind {
     MAP_OTHER,
@@ -421,6 +425,11 @@ void hosts_read(struct parser *p, void *into, const struct tree *t);
 void runbook_read(struct parser *p, void *into, const struct tree *t);
 /* Gives the scenario of a runbook its default for `until`. */
 void runbook_complete(struct parser *p);
+/* runbook_effect_key.c: to be called when all members are known. */
+void runbook_effect_read(struct parser *p, const struct tree *t);
+/* flags.c: returns election-timeout also for --election-timeout, election_timeout and
+ * ETCD_ELECTION_TIMEOUT. */
+const char *flag_usual_name(const char *text, struct mem *mem);
 void runbook_title(const struct runbook_action *a, struct buf *title);
 
 #endif

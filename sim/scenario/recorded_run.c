@@ -27,13 +27,6 @@ static void read_recoveries(struct parser *p, void *into, const struct tree *t)
     p->s->nemesis[NEMESIS_RECOVERY].variants = drawn ? 1U << DRAW_FORCE | 1U << DRAW_RESTORE : 0;
 }
 
-static void read_later(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 static const struct key_rule origin_keys[] = {
     {"scenario", IN(struct origin, scenario), "text", "Name of the recorded scenario"},
     {"seed", NUMBER(IN(struct origin, seed), 0, UINT64_MAX), "0..18446744073709551615",

@@ -14,6 +14,9 @@ const char *const runbook_fault_keys[RUNBOOK_FAULTS] = {
 };
 
 static const struct key_rule keys[] = {
+    {"effect", read_later, "=none | effect | ~texts",
+     "What has to be true of every member when the script reports success; nothing else may "
+     "change"},
     {"voters", NUMBER(IN(struct scenario, runbook_voters), 1, SCENARIO_MEMBERS_MAX), "1..64",
      "Number of voters when the script reports success; default: any"},
     {"split-logins", IN(struct scenario, splits_logins), "bool",
@@ -51,6 +54,7 @@ void runbook_complete(struct parser *p)
 void runbook_schema(struct json *j)
 {
     SCHEMA_TABLE(j, "runbook", "", keys);
+    runbook_effect_schema(j);
 }
 
 static bool is_begin(const struct action *a)

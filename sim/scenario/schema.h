@@ -44,6 +44,7 @@ void configuration_schema(struct json *j);
 void avoid_schema(struct json *j);
 void hosts_schema(struct json *j);
 void runbook_schema(struct json *j);
+void runbook_effect_schema(struct json *j);
 void app_calls_schema(struct json *j);
 void steps_schema(struct json *j);
 void actions_schema(struct json *j);

@@ -18,14 +18,6 @@ static const char *const descriptions[FOCUS_KINDS] = {
     [FOCUS_RECOVERY] = "Weight of runs with snapshot restores and --force-new-cluster",
 };
 
-/* Does nothing when map_read calls it: swarm_read reads the shares afterwards. */
-static void read_later(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 static void focus_rules(struct key_rule *rules)
 {
     for (size_t i = 0; i < RULES; i++) {

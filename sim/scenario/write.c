@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "rules/triggers.h"
 #include "scenario/cases.h"
+#include "scenario/runbook_effect.h"
 
 void write_duration(struct buf *out, int64_t ns)
 {
@@ -531,6 +532,10 @@ static void write_hosts(const struct hosts_spec *hosts, struct buf *out)
 static void write_runbook(const struct scenario *s, struct buf *out)
 {
     struct buf keys = {.mem = out->mem};
+    if (s->runbook_effect.count > 0) {
+        buf_add_str(&keys, ", effect: ");
+        runbook_effect_write(s->runbook_effect, &keys);
+    }
     if (s->runbook_voters != 0) {
         buf_printf(&keys, ", voters: %llu", (unsigned long long)s->runbook_voters);
     }

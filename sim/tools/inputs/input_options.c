@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "host_inputs.h"
 #include "scenario/holdings.h"
+#include "scenario/runbook_effect.h"
 
 static struct option option_of(const struct run_input *row, size_t at)
 {
@@ -117,6 +118,24 @@ static int check_holding(const struct app_commands *apps, const char *text, stru
     return 0;
 }
 
+/* The names of members are checked with each scenario. */
+static int check_effect(const struct app_commands *apps, const char *text, struct mem *mem,
+                        struct messages *messages)
+{
+    struct text_list texts = {0};
+    struct runbook_effect effect;
+    size_t at = 0;
+    ARRAY_EACH (earlier, apps->effect) {
+        text_list_add(&texts, *earlier, mem);
+    }
+    text_list_add(&texts, text, mem);
+    const char *mistake = runbook_effect_parse(texts, NULL, mem, &effect, &at);
+    if (mistake != NULL) {
+        messages_error(messages, "--effect: %s", mistake);
+    }
+    return mistake != NULL ? ERR_USAGE : 0;
+}
+
 /* Checks what the row's type leaves open. Returns 0, or ERR_USAGE after a message. */
 static int check(const struct run_input *row, const struct run_inputs *inputs, const char *text,
                  struct mem *mem, struct messages *messages)
@@ -129,6 +148,9 @@ static int check(const struct run_input *row, const struct run_inputs *inputs, c
     }
     if (row == run_input_named("--holds")) {
         return check_holding(&inputs->apps, text, mem, messages);
+    }
+    if (row == run_input_named("--effect")) {
+        return check_effect(&inputs->apps, text, mem, messages);
     }
     if (row == run_input_named("--volume")) {
         return check_volume(text, messages);

@@ -12,6 +12,7 @@
 #include "manifest/chart.h"
 #include "runner/runner.h"
 #include "scenario/date.h"
+#include "scenario/runbook_effect.h"
 #include "server/flags.h"
 
 static int read_flags(struct target *target, struct text_list given, struct buf *why,
@@ -320,6 +321,13 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
                       struct messages *messages)
 {
     struct buf missing = {.mem = mem};
+    size_t at = 0;
+    const char *refusal = runbook_effect_refusal(&platforms->given.apps, s, mem, &at);
+    if (refusal != NULL) {
+        messages_error(messages, "--effect: %s", refusal);
+        messages_blame(messages, "--effect", at);
+        return false;
+    }
     if (app_commands_missing(&platforms->given.apps, s, NULL, &missing) > 0 ||
         run_app_refusals(&platforms->given.apps, s, NULL, &missing) > 0) {
         buf_add_str(&missing, "nothing was run\n");

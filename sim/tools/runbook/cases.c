@@ -6,6 +6,7 @@
 #include "output/listed_origin.h"
 #include "runner/moments.h"
 #include "scenario/printed_command.h"
+#include "scenario/runbook_effect.h"
 
 #define CHANGES_SHOWN 3
 /* The time until the operator runs an interrupted script again. */
@@ -233,7 +234,11 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
 {
     struct scenario base = *s;
     struct buf steps = {.mem = table->mem};
-    base.runbook_voters = s->runbook_voters != 0 ? s->runbook_voters : table->voters;
+    base.runbook_effect = runbook_effect_texts(s, table->options.apps);
+    /* An effect says by itself which members may change. */
+    if (s->runbook_voters == 0 && base.runbook_effect.count == 0) {
+        base.runbook_voters = table->voters;
+    }
     base.runbook_backup |= table->is_backup;
     ARRAY_EACH (c, table->cases) {
         if (c->column != FAULT_COLUMNS) {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "scenario/holdings.h"
 #include "scenario/inputs.h"
+#include "scenario/runbook_effect.h"
 #include "scenario/tree.h"
 
 #define EXAMPLE      "tests: {failover: {scenarios: [failover.yaml], seeds: 1..50}}"
@@ -158,11 +159,15 @@ static void add_value(struct reading *r, struct suite_entry *e, struct suite_set
 }
 
 /* `holds` has the form of the scenario's key: a kind may have a list, and a prefix a count or a
- * role. */
+ * role. A name of `effect` may have a list too. */
 static void add_pair(struct reading *r, struct suite_entry *e, struct suite_setting setting,
                      const struct tree *t)
 {
     const bool nests = setting.option->input == run_input_named("--holds");
+    const char *joined = setting.option->input == run_input_named("--effect")
+                             ? runbook_effect_value(t, r->mem)
+                             : NULL;
+    t = joined != NULL ? tree_text(r->mem, t->at, joined) : t;
     const bool is_list = nests && t->kind == TREE_LIST && t->count > 0;
     for (size_t i = 0; i < (is_list ? t->count : 1); i++) {
         const struct tree *item = is_list ? t->items[i] : t;
@@ -250,6 +255,9 @@ static void read_option(struct reading *r, struct suite_entry *e, const struct t
     }
     if (o->input == run_input_named("--holds") && tree_get(test, key) == NULL &&
         !has_service(r, test)) {
+        return;
+    }
+    if (o->input == run_input_named("--effect") && tree_get(test, key) == NULL && !e->is_runbook) {
         return;
     }
     const struct suite_setting setting = {

@@ -84,6 +84,11 @@ class Rows(Case):
         self.assertEqual((stored["apps"], stored["host_file_list"], stored["command"]),
                          ({"w": f"echo '{ODD}'"}, [f"{self.dir}/{ODD}/known"], ["etcdctl", "put", ODD, ""]))
 
+    def check_runbook_options(self):
+        stored = self.repeat(ONE + "runbook: true\n", ON, [
+            "--effect", f",keys={ODD}", "--effect", "voters=2,revision=any", "--", "etcdctl", "put", "a", "1"], code=7)
+        self.assertEqual(stored["effect_list"], [f"keys={ODD}", "voters=2", "revision=any"])
+
     def check_pod_options(self):
         start = (f"exec etcd --name n1 --data-dir '/{ODD}/n1' --listen-client-urls http://0.0.0.0:2379 "
                  "--advertise-client-urls http://10.0.0.1:2379")
@@ -113,6 +118,7 @@ class Rows(Case):
         self.used = set()
         self.check_server_options()
         self.check_application_options()
+        self.check_runbook_options()
         self.check_pod_options()
         self.check_chart_options()
         table = (runs.HERE.parents[2] / "sim/scenario/input_table.c").read_text()

@@ -9,8 +9,9 @@
     "leader: n1\nboot: quick\nuntil: 1m\n"      \
     "probe: {put: 500ms}\nknown-stalls: warn\n" \
     "flags: {heartbeat-interval: 50, election-timeout: 500}\n"
-#define ONE   HEAD "members: [n1]\nspares: [n2]\nhosts: {provisioned: true}\n" FAST
-#define THREE HEAD "members: [n1, n2, n3]\nrunbook: true\n" FAST
+#define ONE                 HEAD "members: [n1]\nspares: [n2]\nhosts: {provisioned: true}\n" FAST
+#define THREE_WITH(runbook) HEAD "members: [n1, n2, n3]\nrunbook: " runbook "\n" FAST
+#define THREE               THREE_WITH("true")
 
 #define ADD_N2(options)                                                             \
     "added=$(etcdctl member add n2 --peer-urls=http://10.0.0.2:2380 " options "); " \
@@ -278,6 +279,17 @@ static void test_a_backup_script_has_to_leave_a_usable_file(void **state)
     BROKEN(RULE_RUNBOOK_VERIFIABLE);
 }
 
+static void test_a_stated_effect_has_to_be_true_and_observed(void **state)
+{
+    (void)state;
+    fails(ONE "runbook: {effect: {voters: 2}}\n", "true", "runbook/effect/voters", 0,
+          "1 voter instead of 2");
+    BROKEN(RULE_RUNBOOK_EFFECT);
+    fails(THREE_WITH("{effect: {version: 3.9}}"), "ssh n3 systemctl stop etcd", "runbook/observed",
+          1, "cannot be checked");
+    BROKEN(RULE_RUNBOOK_OBSERVED);
+}
+
 static void test_a_runbook_has_to_change_something_and_to_end(void **state)
 {
     (void)state;
@@ -310,6 +322,7 @@ int main(void)
         cmocka_unit_test(test_only_a_real_restore_may_stop_the_cluster_and_drop_writes),
         cmocka_unit_test(test_members_have_to_be_restored_from_one_file),
         cmocka_unit_test(test_a_backup_script_has_to_leave_a_usable_file),
+        cmocka_unit_test(test_a_stated_effect_has_to_be_true_and_observed),
         cmocka_unit_test(test_a_runbook_has_to_change_something_and_to_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,7 +31,7 @@ TYPES = {
     "arrow": ("arrow", "`n1 -> n2`, `n1 <-> n2`, `leader -> others`", "n1 -> n2"),
 }
 # The flags are those of the server, which has its own help.
-ELSEWHERE = {"flags": "scenarios.md#flags"}
+ELSEWHERE = {"flags": "scenarios.md#flags", "effect": "runbooks.md#effects"}
 EXAMPLE_MAX = 70
 
 

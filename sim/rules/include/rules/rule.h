@@ -11,7 +11,7 @@
 #include "rules/caveat.h"
 #include "rules/verdict.h"
 
-#define RULES_MAX           224
+#define RULES_MAX           240
 #define EXEMPTIONS_MAX      128
 #define RULE_EXEMPTIONS_MAX 16
 

@@ -210,6 +210,7 @@ struct app_commands {
     size_t image_count;
     struct text_list holds;
     struct text_list host_files;
+    struct text_list effect;   /* of a runbook, see scenario/runbook_effect.h */
     const char *root_password; /* of etcd's user root; NULL: not given */
     const char *date;          /* at which the simulated clocks begin; NULL: the usual one */
     /* The names of the caller's variables that mention etcd, each followed by a blank; may be NULL.

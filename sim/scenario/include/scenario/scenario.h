@@ -240,8 +240,9 @@ struct scenario {
     bool runbook; /* the command after `--` is a script that operates the cluster */
     struct position runbook_at;
     struct hosts_spec hosts;
-    bool runbook_backup;        /* that script has to leave a backup when it succeeds */
-    uint64_t runbook_voters;    /* that the cluster has when that script succeeds; 0: not stated */
+    bool runbook_backup;     /* that script has to leave a backup when it succeeds */
+    uint64_t runbook_voters; /* that the cluster has when that script succeeds; 0: not stated */
+    struct text_list runbook_effect; /* its purpose, see scenario/runbook_effect.h */
     bool splits_logins;         /* each process that changes a server is a command of its own */
     bool grades_applications;   /* `outcome: applications` */
     bool warns_of_known_stalls; /* `known-stalls: warn` */

@@ -21,6 +21,8 @@ static const struct key_rule keys[] = {
      "Number of voters when the script reports success; default: any"},
     {"split-logins", IN(struct scenario, splits_logins), "bool",
      "Counts each process that changes a server as a command, not each `ssh`; default: false"},
+    {"first-keys", IN(struct scenario, puts_first_keys), "bool",
+     "Puts a few keys before the timeline begins; default: false"},
     {"backup", IN(struct scenario, runbook_backup), "bool",
      "Requires a usable backup when the script reports success; default: only if it takes one"},
 };
@@ -44,6 +46,10 @@ void runbook_complete(struct parser *p)
     }
     if (p->s->hosts.is_unconfigured && !p->s->cold) {
         diagnostic_add(p->m, p->s->hosts.at, "`unconfigured` needs `boot: cold`");
+    }
+    if (p->s->puts_first_keys && p->s->cold) {
+        diagnostic_add(p->m, p->s->runbook_at,
+                       "`first-keys` needs a running cluster; remove it, or `boot: cold`");
     }
     if (p->s->runbook && !p->s->until_given) {
         p->s->until_given = true;

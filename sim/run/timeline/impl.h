@@ -23,6 +23,9 @@ void learners_find_staying(struct timeline *t);
 /* polled_warm_up.c */
 void polled_warm_up(struct engine_event *event);
 
+/* first_keys.c: returns true once the cluster has the keys of `first-keys`; else puts them. */
+bool first_keys_put(struct timeline *t);
+
 /* trailing_command.c */
 /* If the command can ask for faults of its links, leaves the machine CLIENT_HOST to it, and moves
  * the testbed's own commands to another one. */

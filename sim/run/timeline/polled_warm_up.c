@@ -58,8 +58,9 @@ void polled_warm_up(struct engine_event *event)
     if (formed && !led && !t->warm_up_transferring) {
         boot_transfer(t);
     }
+    const bool is_filled = formed && led && first_keys_put(t);
     if (!lost && journal_now(t->journal) < t->journal->zero_ns &&
-        !(formed && led && journal_now(t->journal) >= t->warm_up_ready_ns)) {
+        !(is_filled && journal_now(t->journal) >= t->warm_up_ready_ns)) {
         engine_set(t->engine, event, journal_now(t->journal) + LOOK_NS);
         return;
     }

@@ -237,7 +237,8 @@ struct scenario {
     bool control;   /* applications may ask for steps */
     bool localhost; /* they reach their first endpoint at localhost:2379 */
     struct position control_at;
-    bool runbook; /* the command after `--` is a script that operates the cluster */
+    bool runbook;         /* the command after `--` is a script that operates the cluster */
+    bool puts_first_keys; /* the warm-up puts some keys, so that a script has data to lose */
     struct position runbook_at;
     struct hosts_spec hosts;
     bool runbook_backup;     /* that script has to leave a backup when it succeeds */

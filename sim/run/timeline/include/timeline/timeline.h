@@ -213,6 +213,8 @@ struct timeline {
         ledger_due;            /* when all leases of clients have ended and the keys are read */
     int64_t warm_up_ready_ns;  /* when the warm-up of real processes may end; 0: not known yet */
     bool warm_up_transferring; /* true while a command moves the leader in it */
+    bool warm_up_puts;         /* true while a command puts one of the first keys */
+    size_t first_key_count;    /* of those that it has put */
     size_t warm_up_transfers;  /* the number of those commands */
     struct pods *pods;         /* NULL: Quorate starts the members */
     struct instance *instances;

@@ -24,13 +24,17 @@ static void read_domain(struct parser *p, void *into, const struct tree *t)
 static const struct key_rule pods_keys[] = {
     {"domain", read_domain, "text",
      "Name in DNS that lists all pods, each of which is MEMBER.DOMAIN; default: " POD_DOMAIN},
+    {"slow-start", IN(struct scenario, pods_start_slowly), "bool",
+     "Lets the etcd of each pod that replaces another take 10s or more between opening its ports "
+     "and serving; default: false"},
 };
 
 void pods_read(struct parser *p, void *into, const struct tree *t)
 {
+    (void)into;
     p->s->pods_at = t->at;
     p->s->pod_domain = POD_DOMAIN;
-    MAP_READ(p, t, "`pods`", pods_keys, into);
+    MAP_READ(p, t, "`pods`", pods_keys, p->s);
     if (p->naming != NULL) {
         p->s->pod_domain = text_copy(p->mem, p->naming->domain);
     }

@@ -292,7 +292,8 @@ static void add_settings(const struct scenario *s, struct buf *out)
         buf_add_u8(out, '\n');
     }
     if (s->pod_domain != NULL) {
-        buf_printf(out, "pods: {domain: %s}\n", s->pod_domain);
+        buf_printf(out, "pods: {domain: %s%s}\n", s->pod_domain,
+                   s->pods_start_slowly ? ", slow-start: true" : "");
     }
     if (s->app_count > 0) {
         buf_add_str(out, "apps: ");

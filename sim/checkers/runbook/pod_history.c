@@ -52,6 +52,17 @@ bool pod_met_fault(const struct journal *journal, size_t member, unsigned effect
     return false;
 }
 
+bool pod_loads(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    ARRAY_EACH (fault, journal->faults) {
+        if (strcmp(fault->kind, POD_SLOW_START) == 0 && fault->victims == bit(member) &&
+            fault->from_ns <= to_ns && (fault->to_ns == NEVER_NS || fault->to_ns >= from_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if the pod exists at this time, and has been ready since it was created. Without a chart
  * there are no probes, so a pod is ready while its member serves as a voter. */
 static bool has_started(const struct journal *journal, size_t member, int64_t time_ns)

@@ -17,6 +17,8 @@ uint64_t pod_replicas_at(const struct journal *journal, int64_t time_ns);
 /* True if a fault with one of these effects has hit the member. A deletion is no fault. */
 bool pod_met_fault(const struct journal *journal, size_t member, unsigned effects, int64_t from_ns,
                    int64_t to_ns);
+/* True if the pod's etcd was in a slow start. */
+bool pod_loads(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns);
 /* True if the scenario has begun the deletion while another pod was stopping or had yet to
  * become ready, or has deleted another one by until_ns. */
 bool pod_deletion_overlaps(const struct facts *facts, const struct pod_event *deletion,

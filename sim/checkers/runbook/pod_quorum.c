@@ -240,8 +240,12 @@ static const char *why_kept_down(const struct walk *w, size_t member)
     const struct pod_change *c = change_of(w->causes[member]);
     const struct pod_event *ready = readiness_of(w, member, w->now.sample->time_ns);
     if (ready != NULL && ready->time_ns > c->change.time_ns) {
-        return text_printf(w->journal->mem, "but its pod has been ready since %ss",
-                           failure_time(w->journal, ready->time_ns));
+        return text_printf(
+            w->journal->mem, "%sbut its pod has been ready since %ss",
+            pod_loads(w->journal, member, w->now.sample->time_ns, w->now.sample->time_ns)
+                ? "because it still loads its database, "
+                : "",
+            failure_time(w->journal, ready->time_ns));
     }
     if (c->change.kind == CHANGE_ADD_VOTER) {
         return text_printf(w->journal->mem, "but was added at %ss",
@@ -256,6 +260,17 @@ struct flaw {
     const char *advice;
 };
 
+static const char *readiness_advice(struct journal *journal, const struct pod_event *ready)
+{
+    if (ready->probe == NULL) {
+        return "without a readiness probe a pod is ready at once; add one for /readyz or /health";
+    }
+    return text_printf(journal->mem,
+                       "the readiness probe (%s) passes before the member serves as a voter; use "
+                       "/readyz or /health",
+                       ready->handler);
+}
+
 /* Returns why the cluster cannot spare the pod that is deleted. */
 static struct flaw flaw_of_deletion(const struct walk *w, const struct pod_event *deletion)
 {
@@ -269,12 +284,7 @@ static struct flaw flaw_of_deletion(const struct walk *w, const struct pod_event
         const struct pod_event *ready =
             readiness_of(w, (size_t)__builtin_ctzll(rest), deletion->time_ns);
         if (ready != NULL) {
-            return (struct flaw){"ready-too-early",
-                                 ready->probe != NULL
-                                     ? "the readiness probe passes before the member serves as a "
-                                       "voter; use /readyz or /health"
-                                     : "without a readiness probe a pod is ready at once; add one "
-                                       "for /readyz or /health"};
+            return (struct flaw){"ready-too-early", readiness_advice(w->journal, ready)};
         }
     }
     if ((size_t)__builtin_popcountll(voters) < w->now.config->voter_count) {

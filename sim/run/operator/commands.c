@@ -151,7 +151,7 @@ bool runbook_note_start(struct timeline *t, size_t member)
     const size_t command = note_process(t, member, CHANGE_START, "starts");
     if (command != NO_COMMAND && runbook_is_due(t->runbook, RUNBOOK_SLOW_START, command)) {
         runbook_note_hit(t->runbook, RUNBOOK_SLOW_START, command);
-        slow_start_begin(t->runbook, member);
+        runbook_slow_down(t->runbook, member);
     }
     if (command == NO_COMMAND || !runbook_is_due(t->runbook, RUNBOOK_FAIL_START, command)) {
         return true;

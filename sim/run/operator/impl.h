@@ -105,7 +105,7 @@ void waits_note_leftover(const struct runbook *r);
 
 /* slow_starts.c */
 /* Slows down the process that is about to start. To be called right after runbook_note_hit. */
-void slow_start_begin(struct runbook *r, size_t member);
+void runbook_slow_down(struct runbook *r, size_t member);
 
 /* commands.c */
 void runbook_watch_commands(struct runbook *r);

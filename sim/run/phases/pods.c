@@ -59,6 +59,9 @@ void phase_await_pods(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
     struct journal *journal = t->journal;
+    if (t->pods != NULL && goes_on(t) && t->pods->given_up_ns == 0) {
+        pods_check_slow_starts(t->pods);
+    }
     if (t->pods == NULL || !goes_on(t) || !t->s->settle) {
         return;
     }

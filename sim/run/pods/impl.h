@@ -73,8 +73,14 @@ void pod_probes_begin(struct pod *pod);
 void pod_probes_end(struct pod *pod);
 /* True if each probe has run in this container, with a success the last time. */
 bool pod_probes_succeed(const struct pod *pod);
+/* Returns what the probe does, such as "tcpSocket 2379". */
+const char *pod_probe_words(const struct pod *pod, enum pod_probe_kind kind);
 /* Returns which probe has failed the last time, and why; NULL: none. */
 const char *pod_probes_failure(const struct pod *pod);
+
+/* slow_starts.c */
+/* To be called right before the pod's etcd starts. */
+void pod_slow_down(struct pod *pod);
 
 /* variables.c */
 /* Gives the pod the variables of one of its containers. */

@@ -51,8 +51,10 @@ void pod_set_ready(struct pod *pod, bool is_ready)
     pod->is_ready = is_ready;
     pod->ready_ns = journal_now(pod->t->journal);
     const bool by_probe = pod->probes[POD_PROBE_READINESS].successes > 0;
-    pod_record(pod, (struct pod_event){.kind = is_ready ? POD_EVENT_READY : POD_EVENT_NOT_READY,
-                                       .probe = by_probe ? "readiness" : NULL});
+    pod_record(pod, (struct pod_event){
+                        .kind = is_ready ? POD_EVENT_READY : POD_EVENT_NOT_READY,
+                        .probe = by_probe ? "readiness" : NULL,
+                        .handler = by_probe ? pod_probe_words(pod, POD_PROBE_READINESS) : NULL});
     if (is_ready && pod->t->pods->chart != NULL) {
         pod_tell(pod, "its pod is ready");
     }
@@ -71,6 +73,14 @@ static void set_state(struct pod *pod, enum pod_state state)
 }
 
 /* The container ---------------------------------------------------------------------------------*/
+
+static bool on_etcd_starts(struct member *m, const struct member_launch *launch, void *data)
+{
+    (void)m;
+    (void)launch;
+    pod_slow_down(data);
+    return true;
+}
 
 static void on_etcd_served(struct member *m, void *data)
 {
@@ -121,9 +131,12 @@ static void start_container(struct pod *pod)
         pod_configure(pod, container);
     }
     container_prepare(pod, container);
-    timeline_expect_exec(
-        pod->t, pod->m,
-        (struct exec_hooks){.served = on_etcd_served, .ended = on_etcd_ended, .data = pod}, &start);
+    timeline_expect_exec(pod->t, pod->m,
+                         (struct exec_hooks){.may_start = on_etcd_starts,
+                                             .served = on_etcd_served,
+                                             .ended = on_etcd_ended,
+                                             .data = pod},
+                         &start);
     pod->started_ns = journal_now(pod->t->journal);
     pod->has_served = false;
     const bool runs = pod_command_run(&pod->container, pod_expand_all(pod, container->args), start);
@@ -141,6 +154,7 @@ void pod_create(struct pod *pod, const struct manifest *manifest)
     pod->generation++;
     pod->stage = pod->exits = 0;
     pod->kill_reason = NULL;
+    pod->has_aborted_load = false;
     pod_record(pod, (struct pod_event){.kind = POD_EVENT_CREATED});
     start_container(pod);
 }

@@ -2,6 +2,8 @@
 #include "base/text.h"
 #include "impl.h"
 
+#define WORDS_MAX 60 /* bytes of a command that messages show */
+
 static const char *const names[POD_PROBE_KINDS] = {[POD_PROBE_STARTUP] = "startup probe",
                                                    [POD_PROBE_LIVENESS] = "liveness probe",
                                                    [POD_PROBE_READINESS] = "readiness probe"};
@@ -24,6 +26,28 @@ static const char *failure_of(const struct pod_probe *probe)
                        probe->failure);
 }
 
+const char *pod_probe_words(const struct pod *pod, enum pod_probe_kind kind)
+{
+    const struct manifest_handler *handler = &pod->manifest->container.probes[kind].handler;
+    struct mem *mem = pod->t->journal->mem;
+    switch (handler->kind) {
+    case HANDLER_HTTP: return text_printf(mem, "httpGet %s", handler->path);
+    case HANDLER_TCP: return text_printf(mem, "tcpSocket %d", (int)handler->port);
+    case HANDLER_GRPC: return text_printf(mem, "grpc %d", (int)handler->port);
+    default: break;
+    }
+    struct buf words = {.mem = mem};
+    buf_add_str(&words, "exec");
+    for (size_t i = 0; i < handler->command.count && words.len <= WORDS_MAX; i++) {
+        struct slice rest = slice_str(handler->command.items[i]);
+        buf_add_u8(&words, ' ');
+        text_printable(&words, slice_cut(&rest, '\n'));
+        buf_add_str(&words, rest.len > 0 ? " ..." : "");
+    }
+    const char *text = buf_cstr(&words);
+    return words.len <= WORDS_MAX ? text : text_printf(mem, "%.*s...", WORDS_MAX, text);
+}
+
 static void on_period(struct engine_event *event)
 {
     struct pod_probe *probe = container_of(event, struct pod_probe, next);
@@ -34,8 +58,9 @@ static void on_period(struct engine_event *event)
     }
     pods_schedule(pod->t, event, spec->period_ns, on_period);
     if (!probe->handler.is_busy) {
+        probe->began_ns = journal_now(pod->t->journal);
         if (probe->failures == 0) {
-            probe->failing_since_ns = journal_now(pod->t->journal);
+            probe->failing_since_ns = probe->began_ns;
         }
         struct manifest_handler handler = spec->handler;
         handler.command = pod_expand_probe(pod, handler.command);
@@ -81,6 +106,7 @@ static void on_result(struct pod_handler *handler, const char *failure)
     struct pod *pod = handler->command.pod;
     const struct manifest_probe *spec = spec_of(probe);
     probe->failure = failure;
+    probe->failed_ns = failure != NULL ? probe->began_ns : probe->failed_ns;
     probe->successes = failure == NULL ? probe->successes + 1 : 0;
     probe->failures = failure != NULL ? probe->failures + 1 : 0;
     if (probe->failures == 1) {
@@ -96,9 +122,12 @@ static void on_result(struct pod_handler *handler, const char *failure)
         pod_set_ready(pod, failure == NULL);
     } else if (failure != NULL) {
         const bool is_startup = probe == &pod->probes[POD_PROBE_STARTUP];
-        pod_record(pod, (struct pod_event){.kind = POD_EVENT_PROBE_KILL,
-                                           .probe = is_startup ? "startup" : "liveness",
-                                           .failing_since_ns = probe->failing_since_ns});
+        pod_record(pod,
+                   (struct pod_event){.kind = POD_EVENT_PROBE_KILL,
+                                      .probe = is_startup ? "startup" : "liveness",
+                                      .handler = pod_probe_words(
+                                          pod, is_startup ? POD_PROBE_STARTUP : POD_PROBE_LIVENESS),
+                                      .failing_since_ns = probe->failing_since_ns});
         pod_restart_container(pod, failure_of(probe), spec->grace_ns);
     } else if (probe == &pod->probes[POD_PROBE_STARTUP]) {
         finish_startup(pod);

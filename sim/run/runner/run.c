@@ -20,6 +20,7 @@
 #include "operator/runbook.h"
 #include "platform/agent.h"
 #include "pods/chart_date.h"
+#include "pods/pods.h"
 #include "runner/moments.h"
 #include "scenario/date.h"
 #include "simulated/simulated.h"
@@ -71,6 +72,9 @@ static void after_event(struct engine_watch *watch)
     if (run->timeline->hosts != NULL) {
         hosts_look(run->timeline->hosts);
         runbook_look(run->timeline);
+    }
+    if (run->timeline->pods != NULL) {
+        pods_look(run->timeline->pods);
     }
     check_login(run);
     command_output_look(run);

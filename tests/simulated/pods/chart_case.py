@@ -50,9 +50,9 @@ def manifest(main, files=None, mode=0o644, volumes=(), replicas=1, stateful_set=
 
 
 class Case(BaseCase):
-    def check(self, scenario, text, *lines, code=0, replicas=1, options=("--manifest", "m.yaml")):
+    def check(self, scenario, text, *lines, code=0, replicas=1, options=("--manifest", "m.yaml"), pods="{}"):
         members = ", ".join(f"etcd-{i}" for i in range(replicas))
-        (self.dir / "s.yaml").write_text(f"{HEAD}members: [{members}]\n{scenario}")
+        (self.dir / "s.yaml").write_text(f"{HEAD.replace('pods: {}', f'pods: {pods}')}members: [{members}]\n{scenario}")
         (self.dir / "m.yaml").write_text(text)
         said = self.quorate("run", "s.yaml", "--on", "sim:etcd", "--story", *options, code=code)
         for line in lines:

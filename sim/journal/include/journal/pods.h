@@ -9,6 +9,8 @@
 #include "base/array.h"
 #include "journal/prediction.h"
 
+#define POD_SLOW_START "slow-start" /* the kind of the fault in which a pod loads its database */
+
 enum pod_event_kind {
     POD_EVENT_REPLICAS, /* their first value, or a change; before the events that follow from it */
     POD_EVENT_CREATED,
@@ -31,6 +33,7 @@ struct pod_event {
     /* "startup", "liveness" or "readiness": the probe that kills the container, or has made the pod
      * ready. NULL: none. */
     const char *probe;
+    const char *handler;      /* what that probe does, such as "tcpSocket 2379" */
     int64_t failing_since_ns; /* of POD_EVENT_PROBE_KILL: when the first failed probe began */
 };
 

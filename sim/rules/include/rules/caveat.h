@@ -54,7 +54,8 @@
     X(UNFINISHED, "unfinished", "a script or chart left a flaw, but the cluster serves")          \
     X(RESTORED, "restored", "a restore needed an outage, or dropped the writes after its backup") \
     X(STARVED, "starved", "the machine was too busy, so times and outages may be too long")       \
-    X(SWITCH_LOSS, "switch-loss", "Quorate's packet switch was overloaded, and dropped packets")
+    X(SWITCH_LOSS, "switch-loss", "Quorate's packet switch was overloaded, and dropped packets")  \
+    X(PROBE_KILL, "probe-kill", "a probe killed a pod that only lacked a quorum, or was loading")
 
 enum caveat_kind {
 #define X(NAME, name, words) CAVEAT_##NAME,

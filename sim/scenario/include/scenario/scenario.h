@@ -175,6 +175,7 @@ struct scenario {
      * there are. With too few, it has the members that it needs, and cannot run. Otherwise 0. */
     size_t min_replicas;
     size_t replicas;
+    bool pods_start_slowly; /* those that replace another pod */
     bool leader_given;
     size_t leader; /* index of the member that leads when the timeline begins */
     bool cold;

@@ -9,6 +9,7 @@
 #include "journal/app_requests.h"
 #include "manifest/manifest.h"
 #include "timeline/delegates.h"
+#include "timeline/slow_start.h"
 
 enum pod_state {
     POD_ABSENT,
@@ -46,6 +47,8 @@ struct pod_probe {
     uint32_t successes; /* in a row */
     uint32_t failures;
     int64_t failing_since_ns;
+    int64_t began_ns;    /* its last run */
+    int64_t failed_ns;   /* when the last run began that has failed */
     const char *failure; /* the last result, also of an earlier container; NULL: a success */
 };
 
@@ -77,6 +80,8 @@ struct pod {
     int64_t started_ns;         /* of the container */
     size_t exits;               /* of the container by itself, since the back-off began anew */
     bool has_served;            /* in its present container */
+    struct slow_start slow_start;
+    bool has_aborted_load; /* an etcd of this pod was ended in a slow start; later ones are fast */
     /* How long the last container ran that served, and then exited or failed a probe; 0: none did.
      */
     int64_t short_life_ns;
@@ -106,6 +111,7 @@ struct pods {
     bool lacks_manifest;            /* the chart cannot run at the size that the scenario wants */
     struct rendered failed_upgrade; /* if that is the chart's fault */
     int64_t failed_upgrade_ns;
+    bool has_slowed_start;
     struct timeline *t;
     struct engine_event reconcile;
     struct engine_event stuck;
@@ -149,6 +155,13 @@ void pods_meet(struct pods *pods, enum manifest_occasion occasion);
 /* To be called if all pods serve in the end. A timeline that gave up on them has then tested too
  * little. */
 void pods_note_late_recovery(struct pods *pods);
+
+/* slow_starts.c */
+/* To be called after each event. */
+void pods_look(struct pods *pods);
+/* Makes the run undecided if the timeline has slowed no start, although the scenario asks for it.
+ */
+void pods_check_slow_starts(const struct pods *pods);
 
 /* client_urls.c */
 /* Warns of the members whose advertised client URLs lead to no etcd. */

@@ -1,76 +1,93 @@
 #include "scenario/flag_file.h"
 
-#include "base/macros.h"
+#include <ctype.h>
+
+#include "base/array.h"
 #include "base/text.h"
-#include "scenario/tree.h"
+#include "scenario/documents.h"
+#include "scenario/etcd_settings.h"
 
-/* The file has these in nanoseconds. */
-static bool is_duration(const char *name)
+#define CLIENTS "client-transport-security."
+#define PEERS   "peer-transport-security."
+
+struct key_list {
+    struct mem *mem;
+    ARRAY(struct flag) keys;
+};
+
+static void add_key(struct key_list *list, const char *section, const char *key,
+                    const struct tree *value)
 {
-    static const char *const names[] = {"backend-batch-interval", "corrupt-check-time",
-                                        "grpc-keepalive-interval", "grpc-keepalive-timeout",
-                                        "watch-progress-notify-interval"};
-    for (size_t i = 0; i < COUNT(names); i++) {
-        if (strcmp(flag_short_name(name), names[i]) == 0) {
-            return true;
-        }
+    char *name = text_printf(list->mem, "%s%s", section, key);
+    struct buf text = {.mem = list->mem};
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
     }
-    return false;
-}
-
-static struct flag flag_of(const char *key, const char *value, struct mem *mem)
-{
-    const char *text = text_printf(mem, "%s%s", value, is_duration(key) ? "ns" : "");
-    return (struct flag){.name = scenario_replace(mem, key, "catch-up", "catchup"), .value = text};
-}
-
-static size_t key_count(const struct tree *t)
-{
-    return t != NULL && t->kind == TREE_MAP ? t->count : 0;
-}
-
-/* etcd takes these only from the section for clients. */
-static bool is_of_client_tls(const char *key)
-{
-    return strcmp(key, "cert-file") == 0 || strcmp(key, "key-file") == 0 ||
-           strcmp(key, "trusted-ca-file") == 0 || strcmp(key, "client-cert-auth") == 0;
-}
-
-static void add_flags(const struct tree *map, bool of_client_tls, struct flag_list *flags,
-                      struct mem *mem)
-{
-    for (size_t i = 0; i < key_count(map); i++) {
-        const char *key = map->keys[i]->text;
-        if (map->items[i]->kind == TREE_SCALAR && is_of_client_tls(key) == of_client_tls) {
-            flags->items[flags->count++] = flag_of(key, map->items[i]->text, mem);
-        }
+    buf_add_str(&text, value->kind == TREE_SCALAR ? value->text : "");
+    for (size_t i = 0; value->kind == TREE_LIST && i < value->count; i++) {
+        const struct tree *item = value->items[i];
+        buf_printf(&text, "%s%s", i > 0 ? "," : "", item->kind == TREE_SCALAR ? item->text : "");
+    }
+    if (value->kind == TREE_SCALAR || value->kind == TREE_LIST) {
+        *ARRAY_PUSH(list->mem, list->keys) = (struct flag){.name = name, .value = buf_cstr(&text)};
     }
 }
 
-static void add_peer_flags(const struct tree *map, struct flag_list *flags, struct mem *mem)
+bool flag_file_keys(struct slice text, struct mem *mem, struct flag_list *keys)
 {
-    for (size_t i = 0; i < key_count(map); i++) {
-        struct buf name = {.mem = mem};
-        if (map->items[i]->kind == TREE_SCALAR) {
-            buf_printf(&name, "peer-%s", map->keys[i]->text);
-            flags->items[flags->count++] = flag_of(buf_cstr(&name), map->items[i]->text, mem);
+    struct key_list list = {.mem = mem};
+    struct diagnostics *mistakes = mem_zalloc(mem, 1, sizeof(*mistakes));
+    mistakes->mem = mem;
+    const struct tree *all = tree_read_documents(text, mistakes, mem);
+    const struct tree *root = all != NULL && all->count > 0 ? all->items[0] : NULL;
+    for (size_t i = 0; root != NULL && root->kind == TREE_MAP && i < root->count; i++) {
+        const struct tree *value = root->items[i];
+        const char *section = text_printf(mem, "%s.", root->keys[i]->text);
+        add_key(&list, "", root->keys[i]->text, value);
+        for (size_t k = 0; value->kind == TREE_MAP && k < value->count; k++) {
+            add_key(&list, section, value->keys[k]->text, value->items[k]);
         }
     }
+    keys->items = list.keys.items != NULL ? list.keys.items : mem_alloc(mem, sizeof(struct flag));
+    keys->count = list.keys.count;
+    return root != NULL && mistakes->count == 0;
+}
+
+/* Returns NULL if the key stands where etcd does not take it from. */
+static const char *flag_name(const char *key, struct mem *mem)
+{
+    const bool is_of_clients = slice_starts_with(slice_str(key), CLIENTS);
+    if (slice_starts_with(slice_str(key), PEERS)) {
+        return text_printf(mem, "peer-%s", key + strlen(PEERS));
+    }
+    const char *name = key + (is_of_clients ? strlen(CLIENTS) : 0);
+    const struct etcd_setting *setting = etcd_setting_find(name);
+    const bool needs_section = setting != NULL && setting->key != NULL &&
+                               slice_starts_with(slice_str(setting->key), CLIENTS);
+    if (needs_section != is_of_clients || strchr(name, '.') != NULL) {
+        return NULL;
+    }
+    return scenario_replace(mem, name, "catch-up", "catchup");
 }
 
 struct flag_list flag_file_read(struct slice text, struct mem *mem)
 {
-    struct diagnostics *mistakes = mem_zalloc(mem, 1, sizeof(*mistakes));
-    mistakes->mem = mem;
-    const struct tree *root = tree_read(text, mistakes, mem);
-    const struct tree *tls =
-        key_count(root) > 0 ? tree_get(root, "client-transport-security") : NULL;
-    const struct tree *peers =
-        key_count(root) > 0 ? tree_get(root, "peer-transport-security") : NULL;
-    const size_t count = key_count(root) + key_count(tls) + key_count(peers);
-    struct flag_list flags = {mem_zalloc(mem, count + 1, sizeof(struct flag)), 0};
-    add_flags(root, false, &flags, mem);
-    add_flags(tls, true, &flags, mem);
-    add_peer_flags(peers, &flags, mem);
+    struct flag_list flags;
+    size_t count = 0;
+    (void)flag_file_keys(text, mem, &flags);
+    for (size_t i = 0; i < flags.count; i++) {
+        const char *name = flag_name(flags.items[i].name, mem);
+        const char *value = flags.items[i].value;
+        const struct etcd_setting *setting = name != NULL ? etcd_setting_find(name) : NULL;
+        int64_t ns = 0;
+        if (setting != NULL && setting->kind == SETTING_DURATION &&
+            slice_to_i64(slice_str(value), &ns) == 0) {
+            value = text_printf(mem, "%sns", value);
+        }
+        if (name != NULL) {
+            flags.items[count++] = (struct flag){.name = name, .value = value};
+        }
+    }
+    flags.count = count;
     return flags;
 }

@@ -18,6 +18,7 @@ const struct phase phase_table[] = {
     {phase_finish_applications, BEFORE_END, NULL},
     {phase_survey_members, BEFORE_END, &etcd_system},
     {phase_survey_backups, BEFORE_END, &etcd_system},
+    {phase_read_state_after, BEFORE_END, &etcd_system},
     {phase_try_runbook_result, BEFORE_END, &etcd_system},
     {store_repeat_without_faults, BEFORE_END, &store_system},
     {store_retry_failed_keys, BEFORE_END, &store_system},

@@ -12,6 +12,7 @@
 
 #define CERTIFICATES_MAX 256
 #define SIGNATURES_MAX   100 /* that one verification checks, as in Go */
+#define SERIAL_BYTES_MAX 20
 #define DAY_SECONDS      INT64_C(86400)
 
 struct certificate_file {
@@ -74,6 +75,43 @@ static int64_t seconds_of(const ASN1_TIME *time)
     (void)ASN1_TIME_diff(&days, &seconds, zero, time);
     ASN1_TIME_free(zero);
     return days * DAY_SECONDS + seconds;
+}
+
+static void describe(X509 *cert, struct buf *out)
+{
+    const ASN1_INTEGER *serial = X509_get0_serialNumber(cert);
+    const unsigned char *bytes = ASN1_STRING_get0_data(serial);
+    unsigned char digest[EVP_MAX_MD_SIZE] = {0};
+    struct tm end = {0};
+    buf_add_str(out, "serial ");
+    for (int i = 0; i < MIN(ASN1_STRING_length(serial), SERIAL_BYTES_MAX); i++) {
+        buf_printf(out, "%02X", bytes[i]);
+    }
+    (void)ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end);
+    (void)X509_digest(cert, EVP_sha256(), digest, NULL);
+    buf_printf(out, ", expires %04d-%02d-%02d, SHA-256 %02x%02x%02x%02x", end.tm_year + 1900,
+               end.tm_mon + 1, end.tm_mday, digest[0], digest[1], digest[2], digest[3]);
+}
+
+static int by_content(const void *left, const void *right)
+{
+    return X509_cmp(*(X509 *const *)left, *(X509 *const *)right);
+}
+
+void certificate_describe(const struct certificate_file *file, bool is_bundle, struct buf *out)
+{
+    X509 *sorted[CERTIFICATES_MAX];
+    const size_t count = is_bundle ? file->count : MIN(file->count, (size_t)1);
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = file->items[i];
+    }
+    qsort((void *)sorted, count, sizeof(X509 *), by_content);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || X509_cmp(sorted[i - 1], sorted[i]) != 0) {
+            buf_add_str(out, i > 0 ? "; " : "");
+            describe(sorted[i], out);
+        }
+    }
 }
 
 static enum certificate_flaw check_time(const X509 *cert, int64_t now,

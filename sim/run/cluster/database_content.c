@@ -1,4 +1,4 @@
-/* Reads the keys of a database of etcd. core/backup/database.c describes its buckets. */
+/* Sums up the keys of a database of etcd, so that backups can be known by their content. */
 #include <nettle/sha2.h>
 #include <stdlib.h>
 
@@ -7,9 +7,8 @@
 #include "base/text.h"
 #include "bolt/read.h"
 #include "cluster/backup_files.h"
-#include "pb/rpc.pb-c.h"
+#include "database_records.h"
 
-#define REVISION_BYTES 17 /* a deletion has one more */
 #define SECTOR_BYTES   512
 #define PIECE_BYTES    65536
 #define KEY_SHOWN      60
@@ -22,70 +21,23 @@ struct key_record {
 };
 
 struct reading {
+    struct database_visitor visitor;
     struct mem *mem; /* it is freed as a whole */
     struct database_content content;
     ARRAY(struct key_record) records;
 };
 
-static revision_t revision_in(struct slice bytes)
+static void take_record(struct database_visitor *visitor, const Mvccpb__KeyValue *kv,
+                        revision_t revision, bool is_deletion)
 {
-    const uint64_t number =
-        bytes.len >= sizeof(uint64_t) ? __builtin_bswap64(load_u64(bytes.ptr)) : 0;
-    return number <= INT64_MAX ? (revision_t)number : 0;
-}
-
-/* Returns false if the record is malformed. */
-static bool take_record(struct reading *r, struct slice name, struct slice value)
-{
-    const revision_t revision = revision_in(name);
-    ProtobufCMessage *message;
-    if (value.len == 0) { /* `snapshot restore --bump-revision` marks the new revision like this */
-        r->content.revision += r->content.bump;
-        r->content.bump = MAX(revision - r->content.revision, 0);
-        return true;
-    }
-    if (pb_unpack(r->mem, &mvccpb__key_value__descriptor, value, &pb_limits_response, &message) !=
-        0) {
-        return false;
-    }
-    const Mvccpb__KeyValue *kv = (const void *)message;
+    struct reading *r = container_of(visitor, struct reading, visitor);
     const char *key = kv->key.len > 0 ? (const char *)kv->key.data : "";
     const struct key_record record = {
         .key = slice_of(mem_strdup(r->mem, key, kv->key.len), kv->key.len),
         .order = r->records.count,
-        .is_deletion = name.len > REVISION_BYTES,
+        .is_deletion = is_deletion,
         .put = {.hash = put_hash(pb_slice(kv->key), pb_slice(kv->value)), .revision = revision}};
     *PUSH(r, r->records) = record;
-    r->content.revision = revision;
-    r->content.bump = 0;
-    pb_free(r->mem, message);
-    return true;
-}
-
-static bool read_buckets(struct reading *r, struct slice file)
-{
-    struct bolt_reader *reader = bolt_reader_new(r->mem, file.len);
-    bool has_keys = false;
-    for (enum bolt_step step; (step = bolt_next(reader)) != BOLT_END;) {
-        if (step == BOLT_BAD) {
-            return false;
-        }
-        if (step == BOLT_READ) {
-            const struct bolt_part part = bolt_wanted(reader);
-            const struct slice rest = slice_from(file, MIN(part.offset, file.len));
-            bolt_take(reader, slice_of(rest.ptr, MIN(part.len, rest.len)));
-        } else if (slice_eq_str(bolt_name(reader), "key")) {
-            has_keys = true;
-            if (step == BOLT_ENTRY && !take_record(r, bolt_key(reader), bolt_value(reader))) {
-                return false;
-            }
-        } else if (!slice_eq_str(bolt_name(reader), "meta")) {
-            bolt_skip(reader);
-        } else if (step == BOLT_ENTRY && slice_eq_str(bolt_key(reader), "scheduledCompactRev")) {
-            r->content.compacted = revision_in(bolt_value(reader));
-        }
-    }
-    return has_keys && bolt_bytes(reader) <= file.len;
 }
 
 /* Takes the checksum from the end of the file, if it has one. Returns false if that is wrong. */
@@ -148,15 +100,15 @@ static void keep_puts(struct journal *journal, struct reading *r)
 struct database_content *content_of_bytes(struct journal *journal, struct slice file)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct reading r = {.mem = mem_pool_mem(pool)};
+    struct reading r = {.visitor.record = take_record, .mem = mem_pool_mem(pool)};
     struct database_content *content = NULL;
-    if (bolt_is_database(file) && cut_checksum(&r, &file) && read_buckets(&r, file)) {
+    if (bolt_is_database(file) && cut_checksum(&r, &file) && database_visit(file, &r.visitor, r.mem)) {
         keep_puts(journal, &r);
         content = mem_alloc(journal->mem, sizeof(*content));
         *content = r.content;
-        /* A compaction removes the newest record if that is a deletion. */
-        const revision_t least = content->bump == 0 ? content->compacted : 0;
-        content->revision = MAX(content->revision, least > 0 ? least : 1);
+        content->revision = r.visitor.revision;
+        content->compacted = r.visitor.compacted;
+        content->bump = r.visitor.bump;
         content->epoch = content_epoch(journal, content);
     }
     mem_pool_free(pool);

@@ -4,6 +4,7 @@
 
 #include "base/macros.h"
 #include "base/text.h"
+#include "journal/incident.h"
 #include "scenario/flag_file.h"
 #include "scripted.h"
 
@@ -185,4 +186,59 @@ struct flag_list given_flags(struct member *m, const struct member_launch *launc
     }
     add_defaults(&r);
     return r.flags;
+}
+
+void given_start_keep(struct member *m, const struct member_launch *launch)
+{
+    struct journal *journal = m->cluster->journal;
+    struct given_start *start = &m->scripted->given_start;
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct mem *mem = mem_pool_mem(pool);
+    struct reading r = {m, launch, mem, {mem_zalloc(mem, FLAGS_MAX, sizeof(struct flag)), 0}};
+    read_arguments(&r);
+    start->arguments.count = r.flags.count;
+    start->arguments.items = mem_resize(journal->mem, start->arguments.items,
+                                        (r.flags.count + 1) * sizeof(struct flag));
+    for (size_t i = 0; i < r.flags.count; i++) {
+        start->arguments.items[i] =
+            (struct flag){.name = journal_shared(journal, slice_str(r.flags.items[i].name)),
+                          .value = journal_shared(journal, slice_str(r.flags.items[i].value))};
+    }
+    start->variables.count = 0;
+    for (size_t i = 0; i < launch->var_count && i < FLAGS_MAX; i++) {
+        const struct env_var *var = &launch->vars[i];
+        if (slice_starts_with(slice_str(var->name), "ETCD_") && *var->value != '\0') {
+            *PUSH(journal, start->variables) =
+                (struct given_variable){.name = journal_shared(journal, slice_str(var->name)),
+                                        .value = journal_shared(journal, slice_str(var->value))};
+        }
+    }
+    const char *file = flag_value_or(&m->view->flags, "config-file", "");
+    struct buf text = {.mem = mem};
+    start->file_text = start->logged = NULL;
+    if (*file != '\0') {
+        (void)given_file_read(m, launch, file, &text);
+        start->file_text = journal_shared(journal, slice_str(buf_cstr(&text)));
+    }
+    mem_pool_free(pool);
+}
+
+void given_start_logged(struct member *m, struct slice text)
+{
+    struct given_start *start = &m->scripted->given_start;
+    while (text.len > 0 && start->logged == NULL && !m->view->published) {
+        const struct slice line = slice_cut(&text, '\n');
+        struct slice rest = log_after(line, "unrecognized environment variable");
+        const ptrdiff_t at = text_find(rest, "ETCD_");
+        if (at >= 0) {
+            rest = slice_from(rest, (size_t)at);
+            const struct slice name = slice_cut(&rest, '=');
+            for (size_t i = 0; i < start->variables.count; i++) {
+                struct given_variable *variable = &start->variables.items[i];
+                variable->is_unknown |= slice_eq_str(name, variable->name);
+            }
+        } else if (text_find(line, "\"msg\":\"starting an etcd server\"") >= 0) {
+            start->logged = text_copy_slice(m->cluster->journal->mem, line);
+        }
+    }
 }

@@ -183,15 +183,18 @@ static const char *read_urls(struct journal *journal, struct json_reader *r)
 }
 
 /* An added member has no name until it has started, unlike a founder. */
-static struct listed read_member(const struct cluster *cluster, struct json_reader *r)
+static struct list_entry read_member(const struct cluster *cluster, struct json_reader *r)
 {
     struct listed listed = {.peer_url = ""};
+    const char *client_urls = "";
     while (json_next(r) == JSON_KEY) {
         if (json_text_is(r, "id")) {
             (void)json_next(r);
             listed.id = json_to_u64(r, &listed.id) == 0 ? listed.id : 0;
         } else if (json_text_is(r, "peerURLs")) {
             listed.peer_url = read_urls(cluster->journal, r);
+        } else if (json_text_is(r, "clientURLs")) {
+            client_urls = read_urls(cluster->journal, r);
         } else if (json_text_is(r, "name")) {
             listed.started = json_next(r) == JSON_STRING && r->text.len > 0;
         } else if (json_text_is(r, "isLearner")) {
@@ -200,7 +203,7 @@ static struct listed read_member(const struct cluster *cluster, struct json_read
             break;
         }
     }
-    return listed;
+    return (struct list_entry){listed, client_urls};
 }
 
 /* Returns the machine that has run the member or was added as it, or else that of its URLs. */
@@ -312,20 +315,36 @@ static bool has_newest_list(const struct member *m)
             !config_same_members(&journal->members[leader].config, &journal->newest));
 }
 
+size_t member_list_read(const struct cluster *cluster, struct slice json, struct list_entry *all)
+{
+    size_t count = 0;
+    struct json_reader r;
+    json_reader_init(&r, json);
+    if (json_next(&r) != JSON_ARRAY) {
+        return 0;
+    }
+    for (; count < MEMBERS_MAX && json_next(&r) == JSON_OBJECT; count++) {
+        all[count] = read_member(cluster, &r);
+        all[count].listed.member = machine_of(cluster, &all[count].listed);
+    }
+    return count;
+}
+
 void member_listed(struct observer *observer, struct slice members)
 {
     const struct member *m = container_of(observer, struct member, observer);
     struct cluster *cluster = m->cluster;
+    struct list_entry entries[MEMBERS_MAX];
     struct listed all[MEMBERS_MAX];
-    size_t count = 0;
-    struct json_reader r;
-    json_reader_init(&r, members);
-    if (!has_newest_list(m) || json_next(&r) != JSON_ARRAY) {
-        return;
+    if (m->scripted != NULL && !m->view->foreign) {
+        buf_clear(&m->scripted->list);
+        buf_add_slice(&m->scripted->list, members);
+        m->scripted->list_epoch = m->view->epoch;
+        m->scripted->list_applied = m->view->applied;
     }
-    for (; count < MEMBERS_MAX && json_next(&r) == JSON_OBJECT; count++) {
-        all[count] = read_member(cluster, &r);
-        all[count].member = machine_of(cluster, &all[count]);
+    const size_t count = has_newest_list(m) ? member_list_read(cluster, members, entries) : 0;
+    for (size_t i = 0; i < count; i++) {
+        all[i] = entries[i].listed;
     }
     for (size_t i = 0; i < count; i++) {
         if (all[i].member != SIZE_MAX && all[i].id != 0) {

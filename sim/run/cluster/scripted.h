@@ -6,6 +6,20 @@
 #include "impl.h"
 #include "raft_model/wal_summary.h"
 
+struct given_variable {
+    const char *name;
+    const char *value;
+    bool is_unknown; /* the process has logged that */
+};
+
+/* What the last process of a member was started with. */
+struct given_start {
+    struct flag_list arguments;
+    ARRAY(struct given_variable) variables; /* those with the prefix ETCD_ and a value */
+    const char *file_text;                  /* NULL: it has no configuration file */
+    const char *logged; /* the line in which it lists its settings; NULL: it has logged none */
+};
+
 struct scripted {
     void (*start)(struct member *m, void *data);
     void *data;
@@ -14,6 +28,11 @@ struct scripted {
     const struct target *installed; /* the etcd of its last process; NULL: that of the run */
     struct given_tls *tls;          /* of all members; NULL: this one has never had TLS */
     const struct pod_names *names;  /* NULL: it has the address of its machine */
+    struct given_start given_start;
+    /* The JSON of the last member list that it has given, in that epoch and at that index. */
+    struct buf list;
+    size_t list_epoch;
+    index_t list_applied;
     const char *wal_dir;
     struct wal_summary left; /* the durable WAL at the end of its last process */
     const char *segment;     /* the path of a segment that the process has; NULL: none was seen */
@@ -40,7 +59,15 @@ void scripted_served(struct member *m);
 void scripted_note_end(struct member *m);
 void scripted_tell_end(struct member *m);
 
-/* member_list.c: returns the address at which the member's process can listen. */
+/* member_list.c */
+struct list_entry {
+    struct listed listed;
+    const char *client_urls;
+};
+
+/* Reads the JSON of a member list into room for MEMBERS_MAX entries, and returns their number. */
+size_t member_list_read(const struct cluster *cluster, struct slice json, struct list_entry *all);
+/* Returns the address at which the member's process can listen. */
 const char *member_own_address(const struct member *m);
 
 /* given_binary.c */
@@ -54,6 +81,9 @@ void given_binary_check_served(const struct member *m);
 /* given_flags.c: returns the flags that etcd takes from the launch, each once. Those that place the
  * member are always there, and its directories are paths on the disk. */
 struct flag_list given_flags(struct member *m, const struct member_launch *launch, struct mem *mem);
+/* These keep what a process is started with, and what it logs about that, in its given_start. */
+void given_start_keep(struct member *m, const struct member_launch *launch);
+void given_start_logged(struct member *m, struct slice text);
 /* Appends the content of the file that the launch calls `name`, and returns its path on the disk.
  */
 const char *given_file_read(struct member *m, const struct member_launch *launch, const char *name,

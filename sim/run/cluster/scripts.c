@@ -23,7 +23,7 @@ void member_hand_to_scripts(struct member *m, void (*start)(struct member *m, vo
                             void *data)
 {
     m->scripted = mem_alloc(m->cluster->mem, sizeof(*m->scripted));
-    *m->scripted = (struct scripted){.start = start, .data = data};
+    *m->scripted = (struct scripted){.start = start, .data = data, .list.mem = m->cluster->mem};
     m->view->scripted = true;
     m->view->kept_down = !m->spec->listed && !m->spec->learner;
     m->cluster->follows_others = true;
@@ -118,6 +118,7 @@ bool member_launch(struct member *m, const struct member_launch *launch)
     var_count = add_collector_variables(journal, vars, var_count);
     struct flag_list given = given_flags(m, launch, mem);
     keep_flags(m, &given);
+    given_start_keep(m, launch);
     given_listeners_add(m, launch, &given, vars, args + launch->arg_count);
     given_data_examine(m, &m->view->flags);
     m->scripted->launch = *launch;
@@ -158,6 +159,7 @@ void scripted_start(struct member *m)
 void scripted_logged(struct member *m, struct slice text)
 {
     const struct member_launch *launch = &m->scripted->launch;
+    given_start_logged(m, text);
     if (launch->logged != NULL && !m->cluster->detached) {
         launch->logged(m, text, launch->data);
     }

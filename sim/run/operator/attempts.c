@@ -1,6 +1,7 @@
 /* The attempts of a runbook, and the steps that wait for its commands. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "cluster/states.h"
 #include "impl.h"
 #include "timeline/instances.h"
 
@@ -23,6 +24,11 @@ static void begin_attempt(struct timeline *t)
 {
     *PUSH(t->journal, t->journal->runbook->attempts) =
         (struct runbook_attempt){.from_ns = journal_now(t->journal), .to_ns = INT64_MAX};
+    if (t->journal->runbook->attempts.count == 1) {
+        cluster_read_state_before(&t->cluster);
+        cluster_read_backups_before(&t->cluster,
+                                    t->command_host != NULL ? t->command_host : t->client_host);
+    }
     engine_cancel(t->engine, &t->runbook->look);
     application_start(t);
 }

@@ -3,14 +3,17 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "hosts/reboot.h"
+#include "journal/cluster_state.h"
 #include "journal/exit_output.h"
 #include "journal/incident.h"
 #include "journal/runbook.h"
 #include "phases/phases.h"
 #include "phases/request.h"
+#include "scenario/etcd_settings.h"
 
 #define LOOK_AGAIN_NS (100 * MS_NS)
 #define REMOVAL_NS    (500 * MS_NS)
+#define CATCH_UP_NS   (5 * SEC_NS)
 #define SHUTDOWN_NS   (5 * MIN_NS)
 
 /* Lets time pass. Returns false if the run cannot go on. */
@@ -50,28 +53,20 @@ static const char *value_of(const struct flag_list *flags, const char *name)
     return member_flag(&nobody, flags, name);
 }
 
-/* etcd reads these only when it creates or joins a cluster, so scripts rightly change them later.
- */
-static bool is_for_one_start(const char *name)
-{
-    return slice_starts_with(slice_str(name), "initial-cluster") ||
-           slice_starts_with(slice_str(name), "discovery") ||
-           strcmp(name, "force-new-cluster") == 0;
-}
-
-/* Returns NULL if they are the same. */
+/* Returns NULL if they are the same. Unlike the difference of two states, this compares what the
+ * processes were given: a misspelt or needless line shows too that a start has not loaded a file. */
 static const char *changed_settings(struct mem *mem, const struct flag_list *before,
                                     const struct flag_list *after)
 {
     struct buf text = {.mem = mem};
     for (const struct flag *f = after->items; f < after->items + after->count; f++) {
         const char *earlier = value_of(before, f->name);
-        if (!is_for_one_start(f->name) && (earlier == NULL || strcmp(earlier, f->value) != 0)) {
+        if (!etcd_setting_is_for_one_start(f->name) && (earlier == NULL || strcmp(earlier, f->value) != 0)) {
             buf_printf(&text, "%s%s=%s", text_comma(text.len), f->name, f->value);
         }
     }
     for (const struct flag *f = before->items; f < before->items + before->count; f++) {
-        if (!is_for_one_start(f->name) && value_of(after, f->name) == NULL) {
+        if (!etcd_setting_is_for_one_start(f->name) && value_of(after, f->name) == NULL) {
             buf_printf(&text, "%sthe default of %s", text_comma(text.len), f->name);
         }
     }
@@ -201,6 +196,17 @@ static bool reboot_members(const struct phase_host *host)
     return !trial->has_failed;
 }
 
+/* Returns the members that serve and have these entries. A poll may show that a moment late. */
+static uint64_t await_caught_up(const struct phase_host *host, index_t committed)
+{
+    const struct journal *journal = host->timeline->journal;
+    const int64_t until_ns = journal_now(journal) + CATCH_UP_NS;
+    while ((journal->survey.serving & ~survey_of(journal, committed).serving) != 0 &&
+           journal_now(journal) < until_ns && wait_for(host, LOOK_AGAIN_NS)) {
+    }
+    return survey_of(journal, committed).serving;
+}
+
 static bool has_succeeded(const struct runbook_record *record)
 {
     const struct runbook_attempt *last = &record->attempts.items[record->attempts.count - 1];
@@ -230,6 +236,9 @@ void phase_try_runbook_result(const struct phase_host *host)
     const bool have_returned = reboot_members(host);
     trial->is_rebooting = false;
     if (have_returned) {
+        const index_t committed = journal->commit_max;
         (void)put_at_each_voter(host, request);
+        phase_read_state(host, &journal->runbook->states->rebooted,
+                         await_caught_up(host, committed));
     }
 }

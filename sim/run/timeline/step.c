@@ -1,6 +1,7 @@
 /* When steps fire and finish. */
 #include "impl.h"
 
+#include "cluster/states.h"
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
@@ -420,6 +421,9 @@ void step_fire(struct timeline *t, size_t index)
     if (t->s->steps[index].action.restart.kind == RESTART_NONE &&
         t->s->steps[index].action.kind != ACTION_CALL) {
         watch_next(t, index + 1);
+    }
+    if (t->runbook != NULL) {
+        cluster_keep_whole_state(&t->cluster);
     }
     action_do(t, index);
 }

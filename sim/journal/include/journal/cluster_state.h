@@ -10,15 +10,18 @@
 /* The names of their facts, and examples of values. */
 enum state_topic {
     /* "role": "voter" or "learner"; "id": "8e9e05c52164694d"; "peer-urls" and "client-urls", as the
-     * member list has them: sorted, with commas. */
+     * member list has them: sorted, with commas. An entry of that list that is on no machine is a
+     * fact of the cluster: "member 8e9e05c52164694d": "learner at http://10.0.0.9:2380". */
     TOPIC_MEMBERS,
     TOPIC_VERSIONS, /* "version": "3.5.30" */
     /* Each setting that the member's etcd has, also with its default, by the name and in the normal
-     * form of scenario/etcd_settings.h. Those for one start are left out. */
+     * form of scenario/etcd_settings.h. Those for one start are left out. The address of a pod is
+     * POD_ADDRESS here and in the member list. */
     TOPIC_SETTINGS,
-    /* "client", "peer", "client-ca", "peer-ca": "serial 1A2B, expires 2027-01-01" */
+    /* "client", "peer", "peer-client", "client-ca", "peer-ca":
+     * "serial 1A2B, expires 2027-01-01, SHA-256 5e884898" */
     TOPIC_CERTIFICATES,
-    TOPIC_KEYS,     /* the key and its value, both printable; not Quorate's own writes */
+    TOPIC_KEYS,     /* the key and its value, both printable; none of `probe` or `load` */
     TOPIC_REVISION, /* "revision": "17" */
     TOPIC_BACKUPS,  /* the path of a usable one: "revision 17, 5 keys" */
     STATE_TOPICS
@@ -26,6 +29,7 @@ enum state_topic {
 
 /* In place of a member: the whole cluster, or for a backup the operator's machine. */
 #define STATE_CLUSTER SIZE_MAX
+#define POD_ADDRESS "POD_IP"
 
 struct state_fact {
     enum state_topic topic;
@@ -34,7 +38,11 @@ struct state_fact {
     /* In a normal form, so that equal meanings have equal texts. A key has one fact for the
      * cluster, and one for each member that differs from that; NULL: that member lacks the key. */
     const char *value;
-    bool is_default; /* of a setting that the member was not given */
+    bool is_default; /* of a setting that has the value which it would have if it were not set */
+    /* Of a setting that Quorate has added to the initial members: the default; else NULL. */
+    const char *unadded;
+    int64_t lease;      /* of a key; 0: none */
+    int64_t lease_ttl_s; /* 0: not known */
 };
 
 /* Something that could not be read. */
@@ -49,6 +57,7 @@ enum ignored_reason {
     IGNORED_FOR_CONFIG_FILE, /* a flag or variable beside --config-file */
     IGNORED_UNKNOWN_VARIABLE,
     IGNORED_UNKNOWN_KEY, /* of the configuration file */
+    IGNORED_WITHOUT_MODE, /* a retention without a unit, in a file without auto-compaction-mode */
     IGNORED_NOT_LOADED   /* the configuration file has got it after the process started */
 };
 
@@ -58,7 +67,7 @@ struct ignored_setting {
     size_t member;
     const char *name;  /* of the setting, or of the one with the nearest name; NULL: none is near */
     const char *given; /* as it was spelt, such as "ETCD_QUOTA_BACKEND_BYTE" or "--log-level" */
-    const char *value; /* as it was given */
+    const char *value; /* as it was given; "" without `name`, because it may be a secret */
     const char *why;   /* a sentence without a full stop, which names `given` but not the member */
 };
 
@@ -69,12 +78,16 @@ struct cluster_state {
     size_t epoch;
     uint64_t members; /* those in the member list; 0: there is no cluster */
     uint64_t damaged; /* before: the members that were down or wiped when the runbook began */
+    uint64_t keys_of; /* the members whose keys were read */
+    revision_t keys_revision; /* of the database file that was read last */
+    int64_t keys_ns;  /* before: the keys include what steps have written up to this time */
     /* After: the lowest revision at which a restored or forced cluster has begun since the state
      * before; 0: there is no such cluster. */
     revision_t began_at;
     ARRAY(struct state_fact) facts; /* sorted by topic, name and member */
     ARRAY(struct state_gap) gaps;
     ARRAY(struct ignored_setting) ignored;
+    ARRAY(int64_t) leases; /* sorted */
 };
 
 struct cluster_states {
@@ -82,6 +95,13 @@ struct cluster_states {
     struct cluster_state after;
     struct cluster_state rebooted; /* only of a runbook, if all members have returned */
 };
+
+/* Compare two facts for qsort, and two leases. */
+int state_fact_order(const void *left, const void *right);
+int state_lease_order(const void *left, const void *right);
+/* Return a key, and a value, as facts have them. A long value is shown by its length and hash. */
+const char *state_key_text(struct mem *mem, struct slice key);
+const char *state_value_text(struct mem *mem, struct slice value);
 
 /* Returns NULL if the state has no such fact. */
 const struct state_fact *state_find(const struct cluster_state *state, enum state_topic topic,

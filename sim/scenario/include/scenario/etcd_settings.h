@@ -1,17 +1,71 @@
-/* The settings of stock etcd, their defaults, and a normal form of their values. */
+/* The settings of stock etcd, their defaults, and a normal form of their values.
+ *
+ * A version is a number here: 516 for etcd 3.5.16. */
 #ifndef SCENARIO_ETCD_SETTINGS_H
 #define SCENARIO_ETCD_SETTINGS_H
 
+#include <stdbool.h>
+
 #include "base/mem.h"
 
-/* Returns the one name that stands for all spellings of a flag, which has no dashes in front and no
- * `experimental-`. NULL: no version of etcd that Quorate knows has the flag. */
+#define ETCD_3_5 500
+#define ETCD_3_6 600
+#define ETCD_3_7 700
+
+enum setting_kind {
+    SETTING_TEXT,
+    SETTING_PATH,
+    SETTING_LIST, /* whose order does not matter */
+    SETTING_URLS,
+    SETTING_SWITCH,
+    SETTING_NUMBER,
+    SETTING_DURATION,
+    SETTING_RETENTION /* a number or a duration */
+};
+
+struct etcd_setting {
+    const char *name;
+    enum setting_kind kind;
+    const char *first_default; /* in the normal form; see etcd_setting_default */
+    int since;                 /* the first version that has it; 0: all from 3.4 on */
+    int until;                 /* the first version that lacks it again; 0: none */
+    bool zero_is_default;
+    bool was_experimental; /* before 3.6, its flag has the prefix `experimental-` */
+    const char *gate;      /* since 3.6 it is this key of --feature-gates; NULL: it stays a flag */
+    /* In a configuration file, with a dot after a section. NULL: the name of the flag; "": none. */
+    const char *key;
+    int key_since;
+};
+
+/* etcd_settings.c */
+/* Returns NULL after the last one. */
+const struct etcd_setting *etcd_setting_at(size_t index);
+/* Takes any spelling of a flag, without dashes in front. NULL: no version of etcd that Quorate
+ * knows has the flag. */
+const struct etcd_setting *etcd_setting_find(const char *flag);
+/* The same, but returns the one name that stands for all spellings. */
 const char *etcd_setting_name(const char *flag);
+/* Returns the setting that a key of a configuration file has in this version; NULL: none. */
+const struct etcd_setting *etcd_setting_of_key(const char *key, int version);
 /* Returns the setting whose name the text may be a misspelling of; NULL: none is near. */
 const char *etcd_setting_nearest(const char *text);
 /* True if etcd reads the setting only when it creates or joins a cluster, so no state has it. */
 bool etcd_setting_is_for_one_start(const char *name);
+bool etcd_setting_exists(const struct etcd_setting *setting, int version);
+const char *etcd_setting_default(const struct etcd_setting *setting, int version, bool has_file);
+/* Takes a text such as "etcd 3.5.16"; returns 0 if it has no version of etcd 3. */
+int etcd_version_number(const char *text);
+
+/* etcd_setting_values.c */
 /* Returns the value in a form in which equal meanings have equal texts; NULL: etcd refuses it. */
 const char *etcd_setting_normal(struct mem *mem, const char *name, const char *value);
+/* True if etcd replaces this normal value by the default. */
+bool etcd_setting_means_default(const struct etcd_setting *setting, const char *value);
+/* Returns what a normal auto-compaction-retention means with this auto-compaction-mode. */
+const char *etcd_retention_in_mode(struct mem *mem, const char *retention, const char *mode);
+/* Takes an item of --feature-gates, such as "InitialCorruptCheck=true". Returns the setting that it
+ * stands for, and sets its normal value. NULL: the gate has never been a flag. */
+const struct etcd_setting *etcd_setting_of_gate(struct mem *mem, const char *item,
+                                                const char **value);
 
 #endif

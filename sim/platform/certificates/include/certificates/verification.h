@@ -27,6 +27,9 @@ void certificate_file_free(struct certificate_file *file);
 enum certificate_flaw certificate_verify(const struct certificate_file *file,
                                          const struct certificate_file *trusted, bool is_of_server,
                                          int64_t now);
+/* Appends the serial, expiry and fingerprint of the leaf; of a bundle of CAs, those of each one, in
+ * an order that does not depend on the file. */
+void certificate_describe(const struct certificate_file *file, bool is_bundle, struct buf *out);
 /* Returns a clause such as "has expired". */
 const char *certificate_flaw_words(enum certificate_flaw flaw);
 /* True if the leaf has this address or host name among its subject alternative names. */

@@ -40,6 +40,13 @@ const char *survey_hindrance(const struct member *m);
 /* `committed` is the index up to which a member has to have caught up. */
 struct member_survey survey_of(const struct journal *journal, index_t committed);
 
+/* states.c */
+struct cluster_state;
+/* Records the state after a runbook or an upgrade, if there is one from before it. */
+void phase_read_state_after(const struct phase_host *host);
+/* Waits for a moment if a database file lags behind its member. */
+void phase_read_state(const struct phase_host *host, struct cluster_state *state, uint64_t serving);
+
 /* runbook_trial.c */
 /* Sends a put to each voter that a runbook has left, and after a success reboots the members. */
 void phase_try_runbook_result(const struct phase_host *host);

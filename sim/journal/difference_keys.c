@@ -1,0 +1,193 @@
+/* Compares the keys of two states. What Quorate's own writes and expired leases explain is no
+ * change. */
+#include <stdlib.h>
+
+#include "base/duration.h"
+#include "base/each.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "comparison.h"
+#include "journal/call_text.h"
+#include "journal/own_writes.h"
+
+struct key_comparison {
+    struct state_comparison *c;
+    struct mem *mem; /* it is freed as a whole */
+    struct map puts; /* the own ones since the state before, by fact_hash */
+    struct map revoked;
+    ARRAY(struct own_write) deletions;
+    size_t new_keys; /* the index of the change that counts them, plus 1; 0: there is none */
+};
+
+static uint64_t fact_hash(const char *name, const char *value)
+{
+    return hash64(value, strlen(value), hash64(name, strlen(name), 0));
+}
+
+static struct slice copy_of(struct mem *mem, struct slice bytes)
+{
+    return bytes.len > 0 ? slice_of(mem_strdup(mem, (const char *)bytes.ptr, bytes.len), bytes.len)
+                         : bytes;
+}
+
+static void note_write(void *data, const struct own_write *write)
+{
+    struct key_comparison *k = data;
+    const bool is_in_before = write->revision != 0 && write->call->end_ns <= k->c->before->keys_ns;
+    if (is_in_before || own_write_is_traffic(write)) {
+        return;
+    }
+    if (write->kind == OWN_PUT) {
+        map_put(&k->puts,
+                fact_hash(state_key_text(k->mem, write->key), state_value_text(k->mem, write->value)),
+                k);
+    } else if (write->kind == OWN_REVOKE) {
+        map_put(&k->revoked, (uint64_t)write->lease, k);
+    } else {
+        *PUSH(k, k->deletions) = (struct own_write){.kind = OWN_DELETE,
+                                                    .key = copy_of(k->mem, write->key),
+                                                    .range_end = copy_of(k->mem, write->range_end)};
+    }
+}
+
+/* The age of a lease is not known, but it cannot be older than the run. */
+static bool may_have_ended(const struct key_comparison *k, const struct state_fact *old)
+{
+    const struct cluster_state *after = k->c->after;
+    if (old->lease == 0 ||
+        (after->leases.count > 0 && bsearch(&old->lease, after->leases.items, after->leases.count,
+                                            sizeof(old->lease), state_lease_order) != NULL)) {
+        return false;
+    }
+    return old->lease_ttl_s <= after->time_ns / SEC_NS ||
+           map_get(&k->revoked, (uint64_t)old->lease) != NULL;
+}
+
+/* `old` is NULL for a new key, and `value` for one that is gone. */
+static bool is_explained(const struct key_comparison *k, const char *name,
+                         const struct state_fact *old, const char *value)
+{
+    if (value != NULL) {
+        return (old != NULL && strcmp(old->value, value) == 0) ||
+               map_get(&k->puts, fact_hash(name, value)) != NULL;
+    }
+    if (old == NULL || may_have_ended(k, old)) {
+        return true;
+    }
+    const struct slice key = key_unescape(slice_str(name), k->mem);
+    ARRAY_EACH (deletion, k->deletions) {
+        if (own_write_deletes(deletion, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void count_new_key(struct key_comparison *k, const char *name, const char *value)
+{
+    if (k->new_keys == 0) {
+        difference_add(k->c, (struct state_change){.topic = TOPIC_KEYS,
+                                                   .name = name,
+                                                   .after = value,
+                                                   .side_effect = SIDE_NEW_KEYS});
+        k->new_keys = k->c->result.changes.count;
+    }
+    k->c->result.changes.items[k->new_keys - 1].count++;
+}
+
+static void add_change(struct key_comparison *k, const struct state_fact *old, const char *value,
+                       uint64_t members)
+{
+    struct state_comparison *c = k->c;
+    const struct scenario *s = c->journal->s;
+    if (is_explained(k, old->name, old, value)) {
+        return;
+    }
+    if (s->app_count > scenario_tool_count(s)) {
+        *PUSH(c, c->result.gaps) = (struct state_gap){
+            TOPIC_KEYS, STATE_CLUSTER, old->name,
+            text_printf(c->mem, "%s has changed, and an application may have done that", old->name)};
+        return;
+    }
+    difference_add(c, (struct state_change){.topic = TOPIC_KEYS,
+                                            .name = old->name,
+                                            .members = members,
+                                            .before = old->value,
+                                            .after = value});
+}
+
+/* `facts` are those of the key afterwards: first of the members that differ, then of the cluster.
+ */
+static void compare_key(struct key_comparison *k, const struct state_fact *old,
+                        const struct state_fact *facts, size_t count)
+{
+    const bool has_common = count > 0 && facts[count - 1].member == STATE_CLUSTER;
+    const char *common = has_common ? facts[count - 1].value : NULL;
+    if (old == NULL) {
+        if (common != NULL && !is_explained(k, facts->name, NULL, common)) {
+            count_new_key(k, facts->name, common);
+        }
+        return;
+    }
+    uint64_t differing = 0;
+    for (size_t i = 0; i < count && facts[i].member != STATE_CLUSTER; i++) {
+        differing |= bit(facts[i].member);
+        add_change(k, old, facts[i].value, bit(facts[i].member));
+    }
+    add_change(k, old, common, differing != 0 ? k->c->after->keys_of & ~differing : 0);
+}
+
+/* Returns the number of facts from `first` on that are of this key. */
+static size_t count_facts(const struct cluster_state *state, size_t first, const char *name)
+{
+    size_t end = first;
+    while (end < state->facts.count && state->facts.items[end].topic == TOPIC_KEYS &&
+           strcmp(state->facts.items[end].name, name) == 0) {
+        end++;
+    }
+    return end - first;
+}
+
+static void compare_all(struct key_comparison *k)
+{
+    const struct cluster_state *before = k->c->before;
+    const struct cluster_state *after = k->c->after;
+    size_t at = 0;
+    for (size_t i = 0; i <= before->facts.count; i++) {
+        const struct state_fact *old = i < before->facts.count ? &before->facts.items[i] : NULL;
+        if (old != NULL && old->topic != TOPIC_KEYS) {
+            continue;
+        }
+        while (at < after->facts.count &&
+               (old == NULL || after->facts.items[at].topic < TOPIC_KEYS ||
+                (after->facts.items[at].topic == TOPIC_KEYS &&
+                 strcmp(after->facts.items[at].name, old->name) < 0))) {
+            const struct state_fact *new = &after->facts.items[at];
+            const size_t count = new->topic == TOPIC_KEYS ? count_facts(after, at, new->name) : 1;
+            if (new->topic == TOPIC_KEYS) {
+                compare_key(k, NULL, new, count);
+            }
+            at += count;
+        }
+        if (old != NULL) {
+            const size_t count = count_facts(after, at, old->name);
+            compare_key(k, old, count > 0 ? &after->facts.items[at] : NULL, count);
+            at += count;
+        }
+    }
+}
+
+void difference_add_keys(struct state_comparison *c)
+{
+    if (state_find_gap(c->before, TOPIC_KEYS, NULL, STATE_CLUSTER) != NULL ||
+        state_find_gap(c->after, TOPIC_KEYS, NULL, STATE_CLUSTER) != NULL) {
+        return;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct key_comparison k = {.c = c, .mem = mem_pool_mem(pool)};
+    map_init(&k.puts, k.mem);
+    map_init(&k.revoked, k.mem);
+    own_writes_visit(c->journal, note_write, &k);
+    compare_all(&k);
+    mem_pool_free(pool);
+}

@@ -1,0 +1,112 @@
+#include "journal/own_writes.h"
+
+#include "journal/call_parts.h"
+#include "pb/rpc.pb-c.h"
+
+struct walk {
+    void (*visit)(void *data, const struct own_write *write);
+    void *data;
+    const struct call *call;
+    revision_t revision;
+};
+
+static void visit_write(const struct walk *w, struct own_write write)
+{
+    write.call = w->call;
+    write.revision = w->revision;
+    w->visit(w->data, &write);
+}
+
+static void visit_put(const struct walk *w, const Etcdserverpb__PutRequest *put)
+{
+    if (!put->ignore_value) {
+        visit_write(w, (struct own_write){.kind = OWN_PUT,
+                                          .key = pb_slice(put->key),
+                                          .value = pb_slice(put->value),
+                                          .lease = put->lease});
+    }
+}
+
+static void visit_delete(const struct walk *w, const Etcdserverpb__DeleteRangeRequest *request)
+{
+    visit_write(w, (struct own_write){.kind = OWN_DELETE,
+                                      .key = pb_slice(request->key),
+                                      .range_end = pb_slice(request->range_end)});
+}
+
+/* `response` is NULL if there is none. */
+// NOLINTNEXTLINE(misc-no-recursion): unpacking has limited the depth
+static void visit_txn(const struct walk *w, const Etcdserverpb__TxnRequest *txn,
+                      const Etcdserverpb__TxnResponse *response)
+{
+    for (size_t i = 0; i < txn->n_success + txn->n_failure; i++) {
+        const bool is_success = i < txn->n_success;
+        const size_t place = is_success ? i : i - txn->n_success;
+        const Etcdserverpb__RequestOp *op = is_success ? txn->success[place] : txn->failure[place];
+        if (response != NULL && (response->succeeded != 0) != is_success) {
+            continue;
+        }
+        if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT) {
+            visit_put(w, op->request_put);
+        } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
+            visit_delete(w, op->request_delete_range);
+        } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_TXN) {
+            const bool has_part = response != NULL && place < response->n_responses &&
+                                  response->responses[place]->response_case ==
+                                      ETCDSERVERPB__RESPONSE_OP__RESPONSE_RESPONSE_TXN;
+            visit_txn(w, op->request_txn,
+                      has_part ? response->responses[place]->response_txn : NULL);
+        }
+    }
+}
+
+static void visit_call(struct walk *w, struct mem *mem)
+{
+    void *request = call_request(w->call, mem);
+    void *response = call_response(w->call, mem);
+    /* The responses of these methods all begin with their header. */
+    const Etcdserverpb__LeaseRevokeResponse *any = response;
+    w->revision = any != NULL && any->header != NULL ? any->header->revision : 0;
+    switch (request != NULL ? w->call->method : METHOD_COUNT) {
+    case METHOD_PUT: visit_put(w, request); break;
+    case METHOD_DELETE_RANGE: visit_delete(w, request); break;
+    case METHOD_TXN: visit_txn(w, request, response); break;
+    case METHOD_LEASE_REVOKE:
+        visit_write(w,
+                    (struct own_write){.kind = OWN_REVOKE,
+                                       .lease = ((Etcdserverpb__LeaseRevokeRequest *)request)->id});
+        break;
+    default: break;
+    }
+    pb_free(mem, request);
+    pb_free(mem, response);
+}
+
+void own_writes_visit(const struct journal *journal,
+                      void (*visit)(void *data, const struct own_write *write), void *data)
+{
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        const bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
+                            call->method == METHOD_TXN || call->method == METHOD_LEASE_REVOKE;
+        if (writes && call->route->client->source != SOURCE_TOOL && call->sent_order != CALL_NONE &&
+            call->end != CALL_END_UNPROCESSED && !call_is_refused(call)) {
+            visit_call(&(struct walk){visit, data, call, 0}, journal->mem);
+        }
+    }
+}
+
+bool own_write_deletes(const struct own_write *write, struct slice key)
+{
+    if (write->kind != OWN_DELETE || write->range_end.len == 0) {
+        return write->kind == OWN_DELETE && slice_eq(key, write->key);
+    }
+    const bool is_open = write->range_end.len == 1 && write->range_end.ptr[0] == 0;
+    return slice_cmp(key, write->key) >= 0 && (is_open || slice_cmp(key, write->range_end) < 0);
+}
+
+bool own_write_is_traffic(const struct own_write *write)
+{
+    const enum call_source source = write->call->route->client->source;
+    return source == SOURCE_PROBE || source == SOURCE_LOAD;
+}

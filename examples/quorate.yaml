@@ -5,6 +5,7 @@ tests:
   cache: {scenarios: [cache/cut-off.yaml], app: {cache: python3 cache/corrected.py}}
   lock: {scenarios: [lock], app: {job: lock/holder.sh}}
   counter: {scenarios: [controlled], command: [pytest, -q, control/test_counter.py, -k, not naive]}
+  chart: {scenarios: [chart-basics], render: charts/render careful}
   # Without `faults`, a runbook gets all of them, which takes minutes.
   restart: {runbook: runbooks/restart-careful.sh, faults: none}
   grow:

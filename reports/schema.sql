@@ -231,6 +231,13 @@ CREATE TABLE IF NOT EXISTS attempt_run ( -- the runs that an attempt has counted
     rerun_of     TEXT NOT NULL     -- open_failure.identifier, if the run has tested that with a fresh seed; else ''
 );
 
+CREATE TABLE IF NOT EXISTS not_run ( -- the cases that an attempt has left out
+    attempt      INTEGER NOT NULL, -- attempt.attempt
+    scenario     TEXT NOT NULL,    -- as in run
+    reason       TEXT NOT NULL,    -- in words
+    UNIQUE (attempt, scenario)     -- a later row replaces the one before
+);
+
 CREATE TABLE IF NOT EXISTS failure_state ( -- the failures that an attempt has reported, without accepted and inherited ones
     attempt      INTEGER NOT NULL, -- attempt.attempt
     scenario     TEXT NOT NULL,    -- as in run

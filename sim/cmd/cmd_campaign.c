@@ -134,12 +134,12 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
         err = each_call_check(c, &mistakes);
     }
     cmd_show(stderr, &mistakes);
-    uint32_t used = 0;
+    uint64_t used = 0;
     for (size_t i = 0; campaign_scenario(c, i) != NULL; i++) {
         used |= app_options_used(&running->platforms.given.apps, campaign_scenario(c, i));
     }
     app_options_warn(&running->platforms.given.apps,
-                     err == 0 && !lacks_failpoints ? used : UINT32_MAX, cmd_messages());
+                     err == 0 && !lacks_failpoints ? used : UINT64_MAX, cmd_messages());
     struct call_tables *tables = NULL;
     if (err == 0 && !lacks_failpoints && running->each_call.is_given &&
         each_call_begin(c, &running->each_call, mem, &tables, &why) != 0) {
@@ -353,6 +353,7 @@ const struct command command_campaign = {
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
                 "quorate campaign ordinary --on sim:etcd --config-file etcd.yml --seeds 1..200\n"
                 "quorate campaign service --each-call --app service=./app --holds watch=/jobs/\n"
+                "quorate campaign chart-basics --on sim:etcd --manifest etcd.yaml\n"
                 "quorate campaign raft --on sim:etcd=bin/etcd --time 2m\n"
                 "quorate campaign hunt --on sim:etcd=bin/etcd --time 20m",
     .run = run};

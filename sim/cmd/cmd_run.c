@@ -21,7 +21,7 @@
 #include "inputs/installed.h"
 #include "journal/journal.h"
 #include "known_option.h"
-#include "manifest/chart.h"
+#include "manifest/pod_fit.h"
 #include "output/later_commands.h"
 #include "progress.h"
 #include "replay/input_run.h"
@@ -494,7 +494,7 @@ static int run_cases(struct running *c, struct scenario *first)
     int worst = EXIT_PASS;
     bool found = false;
     bool has_warned = c->part.asked;
-    uint32_t used = 0;
+    uint64_t used = 0;
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
         bool chosen = c->only == NULL || input_run_is_case(s, c->only);
@@ -513,7 +513,7 @@ static int run_cases(struct running *c, struct scenario *first)
         used |= app_options_used(&c->platforms.given.apps, s);
         count++;
     }
-    app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT32_MAX : used, cmd_messages());
+    app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT64_MAX : used, cmd_messages());
     c->folds = count > CASES_TOLD && c->platforms.given.on == NULL && c->only == NULL &&
                !c->story && !c->trace && !c->json;
     c->runs_left = (c->only != NULL ? 1 : count) * c->platforms.count;
@@ -609,7 +609,10 @@ static int run(const struct command *command, int count, char **words)
     if (!c.seeded && cases->from.given) {
         c.seed = cases->from.seed;
     }
-    chart_name_pods(c.platforms.given.apps.member.chart, &cases);
+    if (!pod_fit(&c.platforms.given.apps.member, &cases, &mistakes)) {
+        cmd_say(stderr, "%snothing was run\n", buf_cstr(&mistakes));
+        goto out;
+    }
     code = run_cases(&c, cases);
 out:
     scenario_free(cases);

@@ -43,7 +43,7 @@ static bool may_be_cold_copy(const struct journal *journal, const struct left_fi
 }
 
 enum file_grade backup_grade(const struct journal *journal, const struct left_file *file,
-                                revision_t due)
+                             revision_t due)
 {
     if (file->kind != LEFT_DATABASE) {
         return file->kind == LEFT_DAMAGED ? GRADE_DAMAGED : GRADE_OPAQUE;

@@ -7,9 +7,8 @@
 #include "scenario/upgrade.h"
 #include "templates.h"
 
-#define USUAL_REPLICAS 3
-#define UPGRADE        "--is-upgrade"
-#define SIZES          (SCENARIO_MEMBERS_MAX + 1)
+#define UPGRADE "--is-upgrade"
+#define SIZES   (SCENARIO_MEMBERS_MAX + 1)
 
 /* It is not made yet if it has neither a manifest nor a reason. */
 struct rendering {
@@ -39,6 +38,7 @@ struct chart {
     struct mem *mem;
     struct chart_options options;
     const struct manifest *first; /* it gives the pods their names */
+    const char *refusal_of_usual; /* why that one is not for POD_REPLICAS_USUAL */
     struct release releases[SIZES];
     struct release earlier[SIZES]; /* of --upgrade-from */
     struct output upgrades[SIZES]; /* without the values of an installation */
@@ -463,11 +463,12 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem,
     if (error->text != NULL) {
         return NULL;
     }
-    size_t asked = USUAL_REPLICAS;
+    size_t asked = given->replicas != 0 ? given->replicas : POD_REPLICAS_USUAL;
     struct reading *r = read_all(chart, asked, "");
     chart->releases[asked].installation.why = r->error;
     *error = error_of(r);
-    if (r->error != NULL && is_rendered(chart)) {
+    if (r->error != NULL && is_rendered(chart) && given->replicas == 0) {
+        chart->refusal_of_usual = r->error;
         asked = 1; /* some charts are only for a single member */
         r = read_all(chart, asked, "");
     }
@@ -511,6 +512,21 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem,
         }
     }
     return r->error == NULL ? chart : NULL;
+}
+
+size_t chart_replicas(struct chart *chart, const char **refusal)
+{
+    const struct pod_commands *given = &chart->options.apps.member;
+    const size_t own = chart->first->replicas;
+    *refusal = chart->refusal_of_usual;
+    if (is_rendered(chart) && strstr(given->render, "QUORATE_REPLICAS") != NULL &&
+        given->replicas == 0 && own != POD_REPLICAS_USUAL && *refusal == NULL) {
+        warn(chart, text_printf(chart->mem,
+                                "the StatefulSet %s has `replicas: %zu` although $QUORATE_REPLICAS "
+                                "is %d; check the name of the value in --render",
+                                chart->first->name, own, POD_REPLICAS_USUAL));
+    }
+    return own;
 }
 
 void chart_name_pods(const struct chart *chart, struct scenario **cases)

@@ -18,7 +18,7 @@ static void unknown_name(struct expansion *e, struct position at, const char *na
     struct parser *p = e->p;
     const char *names[NAMES_MAX];
     size_t count = 0;
-    if (e->table_count == 0 && e->round == 0) {
+    if (e->table_count == 0 && e->round == 0 && e->size == NULL) {
         diagnostic_add(p->m, at,
                        "`${%s}` names nothing: write ${MEMBER.id}, ${MEMBER.peer} or "
                        "${MEMBER.client}",
@@ -30,6 +30,9 @@ static void unknown_name(struct expansion *e, struct position at, const char *na
     }
     if (e->round != 0) {
         names[count++] = "round";
+    }
+    for (size_t i = 0; e->size != NULL && i < e->size->count; i++) {
+        names[count++] = e->size->keys[i]->text;
     }
     for (size_t i = 0; i < e->table_count; i++) {
         const struct tree *values = e->tables[i].cases->items[e->tables[i].chosen];
@@ -70,6 +73,19 @@ static const struct tree *value_named(struct expansion *e, const struct tree *us
     return value;
 }
 
+/* Like value_named. A mistake with such a value is reported where it is used. */
+static const struct tree *size_value(struct expansion *e, const struct tree *use, const char *name)
+{
+    const struct tree *value = e->size != NULL ? tree_get(e->size, name) : NULL;
+    if (value == NULL) {
+        return NULL;
+    }
+    struct tree *placed = mem_alloc(e->p->mem, sizeof(*placed));
+    *placed = *value;
+    placed->at = use->at;
+    return placed;
+}
+
 static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
 {
     struct parser *p = e->p;
@@ -89,6 +105,7 @@ static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
         }
         const char *name = mem_strdup(p->mem, t->text + i + 2, end - i - 2);
         const struct tree *value = value_named(e, t, name);
+        value = value != NULL ? value : size_value(e, t, name);
         if (value == NULL && e->is_in_command &&
             (text_is_among(name, e->labels.items, e->labels.count) ||
              member_spec_find(p->s, name) >= 0)) {
@@ -183,6 +200,12 @@ static bool term_holds(struct expansion *e, const struct tree *at, const char *t
     const char *name = text_trimmed(e->p, text, (size_t)(sign - text));
     const char *word = text_trimmed(e->p, sign + 2, strlen(sign + 2));
     const struct tree *value = value_named(e, at, name);
+    if (value == NULL && size_value(e, at, name) != NULL) {
+        diagnostic_add(p->m, at->at,
+                       "`if` cannot depend on the number of pods; leave out a case with "
+                       "`min-replicas`");
+        return true;
+    }
     if (value == NULL || value->kind != TREE_SCALAR) {
         unknown_name(e, at->at, name);
         return true;

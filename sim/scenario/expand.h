@@ -22,8 +22,9 @@ struct expansion {
     struct parser *p;
     struct table tables[TABLES_MAX];
     size_t table_count;
-    const char *name; /* of the case that is being read; NULL: the file has no `vary` */
-    int round;        /* number of the present round of `repeat`, from 1; 0: outside of `repeat` */
+    const char *name;        /* of the case that is being read; NULL: the file has no `vary` */
+    const struct tree *size; /* the values that `members: replicas` adds; NULL: none */
+    int round; /* number of the present round of `repeat`, from 1; 0: outside of `repeat` */
     struct text_list labels; /* of the steps so far */
     bool is_in_command;      /* there ${NAME} may also be a label or a member */
 };
@@ -45,6 +46,11 @@ size_t expand_list(struct expansion *e, const struct tree *list, bool steps,
 /* reaches.c: these follow the timeline and `nemesis`. */
 void reaches_read(struct parser *p, struct expansion *e, const struct tree *t);
 void sweep_read(struct parser *p, const struct expansion *e, const struct tree *t);
+
+/* pods.c */
+/* If the root has `members: replicas`, sets e->size and returns a copy with the names of the pods.
+ * Otherwise returns the root. */
+const struct tree *pods_take_size(struct expansion *e, const struct tree *root);
 
 /* relay.c */
 /* Returns the list of steps for this step with `relay`; NULL after a mistake. The keys that they

@@ -339,6 +339,15 @@ static const struct run_input rows[] = {
      .trust = TRUSTED_ALWAYS,
      .help = "reuse the passwords and certificates that --render generated in an earlier run; "
              "printed commands have this option"},
+    {.option = "--replicas",
+     .placeholder = "N",
+     .type = RUN_INPUT_NUMBER,
+     .at = AT(apps.member.replicas),
+     .group = RUN_INPUTS_APPS,
+     .key = "replicas",
+     .trust = TRUSTED_ALWAYS,
+     .help = "the number of pods in chart-basics and other scenarios with `members: replicas`, "
+             "from 1 to 7 (default: 3, or the size of a manifest that ignores $QUORATE_REPLICAS)"},
     {.option = "--root-password",
      .placeholder = "TEXT",
      .type = RUN_INPUT_TEXT,

@@ -284,7 +284,8 @@ static const struct key_rule root_keys[] = {
     {"symptoms", read_symptoms, "texts",
      "Further messages for which `quorate explain` suggests this question"},
     {"members", read_later, "1..64 | text | member-list",
-     "Initial members: a count, a range such as 3..7, or their names"},
+     "Initial members: a count, a range such as 3..7, their names, or with `pods` the word "
+     "replicas"},
     {"flags", read_flags, "flags | ~[text]", "Server flags for all members"},
     {"configuration", configuration_read, "=random | [configuration-option]",
      "How simulated etcd is configured beside `flags`; with random, each seed picks valid "
@@ -538,7 +539,7 @@ static struct scenario *parse_case(struct parser p, const char *path, size_t whi
         return s;
     }
     *cases = expand_begin(&e, &p, root, which);
-    read_root(&p, &e, expand_root(&e, root));
+    read_root(&p, &e, expand_root(&e, pods_take_size(&e, root)));
     if (e.name != NULL && s->name != NULL) {
         struct buf name;
         buf_init(&name, mem);
@@ -550,16 +551,24 @@ static struct scenario *parse_case(struct parser p, const char *path, size_t whi
     return s;
 }
 
-struct scenario *parse_with_naming(const struct scenario *s, const struct pod_naming *naming)
+struct scenario *parse_again(const struct scenario *s, const struct pod_naming *naming,
+                             size_t replicas, struct buf *mistakes)
 {
     const struct parsed_case *parsed = (const struct parsed_case *)s;
     struct mem *scratch = mem_pool_mem(s->pool);
     struct diagnostics m = {.mem = scratch};
     struct conditions conditions = {.mem = scratch, .numbers.mem = scratch};
-    const struct parser p = {
-        .m = &m, .conditions = &conditions, .file = parsed->file, .naming = naming, .unnamed = s};
+    const struct parser p = {.m = &m,
+                             .conditions = &conditions,
+                             .file = parsed->file,
+                             .naming = naming,
+                             .unnamed = s,
+                             .replicas = replicas};
     size_t cases = 0;
     struct scenario *named = parse_case(p, s->path, parsed->which, &cases);
+    if (m.count > 0 && mistakes != NULL) {
+        diagnostic_print(&m, s->path, mistakes);
+    }
     if (m.count > 0) {
         scenario_free(named);
         return NULL;

@@ -53,10 +53,13 @@ struct parser {
     bool no_members;                 /* true with `members: []` */
     const struct pod_naming *naming; /* NULL: pods keep their names */
     const struct scenario *unnamed;  /* with `naming`: the case as the file has it */
+    size_t replicas;                 /* for `members: replicas`; 0: not given */
 };
 
-/* Reads a case again. Returns NULL if it has mistakes now. */
-struct scenario *parse_with_naming(const struct scenario *s, const struct pod_naming *naming);
+/* Reads a case again, with these values for the parser. Returns NULL if it has mistakes now, and
+ * appends them unless `mistakes` is NULL. */
+struct scenario *parse_again(const struct scenario *s, const struct pod_naming *naming,
+                             size_t replicas, struct buf *mistakes);
 /* Returns a copy of the tree with the names of p->naming. */
 struct tree *pods_rename(const struct parser *p, const struct tree *t);
 

@@ -81,19 +81,46 @@ struct tree *pods_rename(const struct parser *p, const struct tree *t)
     return out;
 }
 
+static void replace_case(struct scenario **place, struct scenario *s)
+{
+    struct scenario *old = *place;
+    s->name = text_copy(mem_pool_mem(s->pool), old->name);
+    s->unused_step = old->unused_step;
+    s->unused_expectation = old->unused_expectation;
+    s->next = old->next;
+    old->next = NULL;
+    scenario_free(old);
+    *place = s;
+}
+
 void scenario_name_pods(struct scenario **cases, const struct pod_naming *naming)
 {
     for (; *cases != NULL; cases = &(*cases)->next) {
-        struct scenario *old = *cases;
-        struct scenario *s = scenario_has_ordinals(old) ? parse_with_naming(old, naming) : NULL;
+        const struct scenario *old = *cases;
+        struct scenario *s =
+            scenario_has_ordinals(old) ? parse_again(old, naming, old->replicas, NULL) : NULL;
         if (s != NULL) {
-            s->name = text_copy(mem_pool_mem(s->pool), old->name);
-            s->unused_step = old->unused_step;
-            s->unused_expectation = old->unused_expectation;
-            s->next = old->next;
-            old->next = NULL;
-            scenario_free(old);
-            *cases = s;
+            replace_case(cases, s);
         }
     }
+}
+
+bool scenario_size_pods(struct scenario **cases, size_t replicas, struct buf *mistakes)
+{
+    for (; *cases != NULL; cases = &(*cases)->next) {
+        const struct scenario *old = *cases;
+        if (old->min_replicas == 0 || old->replicas == replicas) {
+            continue;
+        }
+        struct scenario *s = parse_again(old, NULL, replicas, mistakes);
+        if (s == NULL) {
+            buf_printf(mistakes,
+                       "%s: that is with %zu pod%s; `pods: {min-replicas: N}` says how many the "
+                       "scenario needs\n",
+                       old->path, replicas, text_plural(replicas));
+            return false;
+        }
+        replace_case(cases, s);
+    }
+    return true;
 }

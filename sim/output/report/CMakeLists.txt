@@ -3,6 +3,7 @@ foreach(name still-open reached not-done builds new-failures tolerated slower cl
     embed(${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql ${symbol})
 endforeach()
 embed(${CMAKE_CURRENT_SOURCE_DIR}/night.sql query_night)
+embed(${CMAKE_CURRENT_SOURCE_DIR}/not-run.sql query_not_run)
 foreach(name page.html items.js drawing.js controls.js)
     string(MAKE_C_IDENTIFIER timeline_${name} symbol)
     embed(${CMAKE_CURRENT_SOURCE_DIR}/timeline/${name} ${symbol})

@@ -23,12 +23,13 @@ static const char without_new_failures[] =
     "ORDER BY status <> 'regression', scenario, failure";
 
 static const struct query {
-    const char *file; /* name of the query's file in the folder reports/queries */
+    const char *file; /* name of the query's file, in reports/queries or here */
     const char *sql;
     const char *filter;   /* clauses that select from its rows */
     const char *failures; /* the view of night.sql that it reads as tested_failure */
 } queries[] = {{"still-open.sql", query_still_open, without_new_failures, "night_failure"},
                {"reached.sql", query_reached, "", "night_failure"},
+               {"not-run.sql", query_not_run, "", "night_failure"},
                {"not-done.sql", query_not_done, "", "night_failure"},
                {"builds.sql", query_builds, "", "history_failure"},
                {"new-failures.sql", query_new_failures, "", "night_failure"},

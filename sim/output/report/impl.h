@@ -445,6 +445,7 @@ void text_seconds(struct buf *out, int64_t ns);
 extern const char query_builds[];
 extern const char query_night[];
 extern const char query_not_done[];
+extern const char query_not_run[];
 extern const char query_reached[];
 extern const char query_new_failures[];
 extern const char query_still_open[];

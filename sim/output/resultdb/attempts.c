@@ -50,6 +50,10 @@ int resultdb_attempt_begin(struct resultdb *store, const struct resultdb_start *
                              resultdb_text(start->campaign), resultdb_int((int64_t)start->shard));
     }
     err = err == 0 ? age_others(store, start) : err;
+    if (err == 0) {
+        err = resultdb_sql(store, "DELETE FROM not_run WHERE attempt NOT IN (SELECT attempt FROM "
+                                  "attempt WHERE age < " RESULTDB_SUPERSEDED ")");
+    }
     /* Shards share their goals, so these can go only when all of them are superseded. */
     if (err == 0 && !start->resumes) {
         err = RESULTDB_EXECUTE(store,
@@ -75,6 +79,18 @@ int resultdb_attempt_add_run(struct resultdb *store, int64_t attempt, const char
         "INSERT INTO attempt_run SELECT run, ?1, ?2 FROM run r WHERE id = ?3 AND NOT EXISTS "
         "(SELECT 1 FROM attempt_run a WHERE a.run = r.run AND attempt = ?1)",
         resultdb_int(attempt), resultdb_text(rerun_of), resultdb_text(id));
+}
+
+int resultdb_not_run_write(struct resultdb *store, int64_t attempt,
+                           const struct resultdb_not_run *rows, size_t count)
+{
+    int err = resultdb_start_transaction(store);
+    for (size_t i = 0; i < count && err == 0; i++) {
+        err = RESULTDB_EXECUTE(store, "INSERT OR REPLACE INTO not_run VALUES (?, ?, ?)",
+                               resultdb_int(attempt), resultdb_text(rows[i].scenario),
+                               resultdb_text(rows[i].reason));
+    }
+    return resultdb_end_transaction(store, err);
 }
 
 int resultdb_failure_state_write(struct resultdb *store, int64_t attempt,

@@ -33,9 +33,9 @@ static bool has_table(sqlite3 *db, const char *name)
 
 int resultdb_add_views(sqlite3 *db)
 {
-    static const char *const tables[] = {"open_failure", "reproducer",    "attempt",
-                                         "attempt_run",  "failure_state", "test",
-                                         "test_result",  "goal",          "artifact"};
+    static const char *const tables[] = {
+        "open_failure", "reproducer",  "attempt", "attempt_run", "failure_state",
+        "test",         "test_result", "goal",    "artifact",    "not_run"};
     for (size_t i = 0; i < COUNT(tables); i++) {
         if (!has_table(db, tables[i]) && create_temporary_table(db, tables[i]) != 0) {
             return ERR_IO;

@@ -224,6 +224,10 @@ static int copy_all(struct resultdb *store, struct resultdb_merged *merged)
     if (err == 0 && other_has(store, "miss")) {
         err = resultdb_misses_copy(store);
     }
+    if (err == 0 && other_has(store, "not_run")) {
+        err =
+            resultdb_sql(store, "INSERT OR REPLACE INTO main.not_run SELECT * FROM other.not_run");
+    }
     if (err == 0 && other_has(store, "cause")) {
         err = resultdb_sql(store, "INSERT OR REPLACE INTO main.cause SELECT * FROM other.cause");
     }

@@ -88,6 +88,8 @@ static int forget_campaigns(struct resultdb *store)
                      "IN "
                      "(SELECT campaign FROM open_failure) AND attempt NOT IN (SELECT attempt FROM "
                      "attempt_run);"
+                     "DELETE FROM not_run WHERE attempt NOT IN (SELECT attempt FROM attempt "
+                     "WHERE age < " RESULTDB_SUPERSEDED ");"
                      "DELETE FROM failure_state WHERE attempt NOT IN (SELECT attempt FROM attempt "
                      "WHERE age < " RESULTDB_SUPERSEDED "); DROP TABLE kept");
 }

@@ -36,13 +36,26 @@ static const char *find_key(const struct scenario *s)
     return NULL;
 }
 
+bool pods_misfit(const struct pod_commands *member, const struct scenario *s, struct position *at,
+                 struct buf *why)
+{
+    if (s->replicas < s->min_replicas) {
+        buf_printf(why, "it needs at least %zu pods, and %s %zu", s->min_replicas,
+                   member->replicas != 0 || member->chart == NULL ? "the test has"
+                                                                  : "the chart has",
+                   s->replicas);
+    } else if (scenario_has_upgrade(s) && chart_why_no_upgrade(member->chart) != NULL) {
+        buf_add_str(why, chart_why_no_upgrade(member->chart));
+    } else {
+        return false;
+    }
+    *at = s->pods_at;
+    return true;
+}
+
 bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out)
 {
-    if (scenario_has_upgrade(s) && !pods_have_chart(member)) {
-        buf_printf(out, "%s: %s\n", s->path, chart_why_no_upgrade(NULL));
-        return true;
-    }
-    const char *key = members_are_pods(member) ? find_key(s) : NULL;
+    const char *key = find_key(s);
     if (key != NULL) {
         buf_printf(out, "%s: %s configures etcd, so leave out %s\n", s->path,
                    member->start != NULL ? "with --start-command only that command"

@@ -8,6 +8,8 @@
 #include "simulated/simulated.h"
 #include "target/snapshot_writes.h"
 
+#define COLUMNS 98
+
 bool run_has_processes(const struct scenario *s, const struct run_options *options)
 {
     return options->target != NULL || options->apps.beside != NULL || s->app_count > 0;
@@ -26,10 +28,26 @@ int run_find_target(const char *name, struct target *target, struct buf *why)
     return err;
 }
 
+bool run_misfit(const struct app_commands *commands, const struct scenario *s, struct position *at,
+                struct buf *why)
+{
+    return members_are_pods(&commands->member) && pods_misfit(&commands->member, s, at, why);
+}
+
 size_t run_app_refusals(const struct app_commands *commands, const struct scenario *s,
                         struct position *first, struct buf *out)
 {
-    if (pods_refuse(&commands->member, s, out)) {
+    struct buf why = {.mem = out->mem};
+    struct position at;
+    if (run_misfit(commands, s, &at, &why)) {
+        char *line =
+            text_printf(out->mem, "%s:%d:%d: %s", s->path, at.line, at.column, buf_cstr(&why));
+        text_wrap(out, line, 2, COLUMNS);
+        mem_free(out->mem, line);
+        buf_fini(&why);
+        return 1;
+    }
+    if (members_are_pods(&commands->member) && pods_refuse(&commands->member, s, out)) {
         return 1;
     }
     return target_app_refusals(commands, s, first, out);

@@ -356,7 +356,9 @@ static int run_all(struct campaign *c, struct buf *why)
 int campaign_go(struct campaign *c, struct buf *why)
 {
     if (c->parts.count == 0) {
-        buf_add_str(why, "no scenario can run on this platform with these binaries");
+        const bool are_misfits = c->not_run.count > 0 && c->not_run.items[0].is_misfit;
+        buf_add_str(why, are_misfits ? "no scenario fits what is tested"
+                                     : "no scenario can run on this platform with these binaries");
         campaign_tell_not_run(c, why);
         c->ended = c->gaps.list.count > 0; /* they are its result */
         return ERR_INVALID;
@@ -433,6 +435,7 @@ struct campaign_totals campaign_totals(const struct campaign *c)
                                     .failing = c->failing,
                                     .accepted = c->result.counts[STANDING_ACCEPTED],
                                     .gaps = c->gaps.list.count,
+                                    .misfits = not_run_count_misfits(c),
                                     .is_interrupted = c->by_signal};
 }
 

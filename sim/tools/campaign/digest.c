@@ -87,7 +87,7 @@ void campaign_tell_omissions(const struct campaign *c, struct buf *out)
     size_t shipped = 0;
     const char *reason = NULL;
     ARRAY_EACH (entry, c->not_run) {
-        if (!entry->warns && !entry->is_gap && shipped++ == 0) {
+        if (!entry->warns && !entry->is_gap && !entry->is_misfit && shipped++ == 0) {
             reason = entry->reason;
         }
         if (entry->warns) {
@@ -104,6 +104,7 @@ void campaign_tell_omissions(const struct campaign *c, struct buf *out)
         }
     }
     not_done_sums_write(&c->notes, "note: ", out);
+    not_run_tell_misfits(c, out);
     if (!c->result.has_failure) {
         tell_left_out(shipped, "shipped scenario", "on this server or with these options", reason,
                       out);

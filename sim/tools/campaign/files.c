@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "manifest/chart.h"
+#include "manifest/pod_fit.h"
 #include "scenario/needs.h"
 #include "scenario/turns.h"
 #include "shipped/shipped.h"
@@ -100,6 +101,9 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
     struct campaign_sink *sink = c->options.sink;
     if (sink != NULL && sink->wants != NULL && !sink->wants(sink, s)) {
         scenario_free(s);
+    } else if (run_misfit(&c->options.apps, s, &at, &lines)) {
+        not_run_add_misfit(c, s, at, buf_cstr(&lines));
+        scenario_free(s);
     } else if (can_run(c, s, &at, &lines)) {
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
         chart_prepare(c->options.apps.member.chart, s);
@@ -148,11 +152,10 @@ static int read_file(struct campaign *c, const char *path, struct search *search
         err = ERR_INVALID;
     }
     buf_fini(&text);
-    if (err != 0) {
+    if (err != 0 || !pod_fit(&c->options.apps.member, &s, mistakes)) {
         scenario_free(s);
         return ERR_INVALID;
     }
-    chart_name_pods(c->options.apps.member.chart, &s);
     *ARRAY_PUSH(c->mem, search->files) = s;
     return 0;
 }

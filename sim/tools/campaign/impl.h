@@ -226,7 +226,8 @@ struct not_run {
     char *reason;
     uint64_t line; /* the line of the file that the reason is about */
     bool warns;
-    bool is_gap; /* it is reported as that, without a warning */
+    bool is_gap;    /* it is reported as that, without a warning */
+    bool is_misfit; /* by run_misfit; the reason has no place */
 };
 
 /* The runs of one scenario in which `known-stalls: warn` has accepted one bug. */
@@ -732,6 +733,13 @@ void probes_add_missing(const struct campaign *c, struct buf *out);
 /* Keeps the first line of `reasons`, whose position is `at`; line 0: it has none. */
 void not_run_add(struct campaign *c, const struct scenario *s, struct position at,
                  const char *reasons);
+void not_run_add_misfit(struct campaign *c, const struct scenario *s, struct position at,
+                        const char *reason);
+/* These are about the shipped cases that do not fit what is tested. */
+size_t not_run_count_misfits(const struct campaign *c);
+void not_run_tell_misfits(const struct campaign *c, struct buf *out);
+/* Writes the scenarios to the open results file. */
+int not_run_save(const struct campaign *c);
 void not_run_fini(struct campaign *c);
 void not_run_title(const struct campaign *c, const struct not_run *entry, struct buf *out);
 /* Appends a warning for each of the user's own scenarios. */

@@ -48,7 +48,7 @@ int storing_begin(struct campaign *c)
     const int err = resultdb_attempt_begin(c->store, &start, &c->attempt);
     c->attempt = err == 0 ? c->attempt : 0;
     buf_fini(&scenarios);
-    return err;
+    return err == 0 ? not_run_save(c) : err;
 }
 
 /* Summaries -------------------------------------------------------------------------------------*/

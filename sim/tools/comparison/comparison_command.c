@@ -94,7 +94,7 @@ static void add_sides(struct comparison_command *c, int count, char **paths)
     }
     c->comparison =
         comparison_new(c->mem, buf_cstr(&title), c->during != NULL, &c->platforms.given.apps);
-    uint32_t used = 0;
+    uint64_t used = 0;
     for (size_t i = 0; campaign_scenario(c->campaigns[0], i) != NULL; i++) {
         for (size_t k = 0; k < c->platforms.count; k++) {
             comparison_add_side(c->comparison, campaign_scenario(c->campaigns[k], i),

@@ -92,8 +92,16 @@ static const struct shipped_campaign campaigns[] = {
               "code 0.",
      .needs = "Tests that post steps, such as `crash: leader`, to the URL in QUORATE_CONTROL.",
      .command = "quorate run controlled --on sim:etcd -- COMMAND"},
-    {.name = "start-scripts",
+    {.name = "chart-basics",
      .purpose = "your Helm chart or start script",
+     .tests = "The first start, restarts and `helm upgrade`, also while etcd starts slowly, at the "
+              "chart's own size or that of --replicas. Each pod must end as a voter that serves, "
+              "in a single cluster.",
+     .needs = "etcd in PATH, and a command that prints the manifest, such as `helm template`; or "
+              "--manifest FILE or --start-command SCRIPT in place of --render.",
+     .command = "quorate campaign chart-basics --on sim:etcd --render COMMAND"},
+    {.name = "start-scripts",
+     .purpose = "the resizing and lost volumes of a chart",
      .tests = "The first start, restarts, a lost volume, growing and shrinking, as in a "
               "StatefulSet. Each pod must end as a voter that serves, in a single cluster.",
      .needs = "etcd in PATH, and a script that executes `etcd`; or a chart, with --render in place "

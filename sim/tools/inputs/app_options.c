@@ -13,7 +13,8 @@
 #include "manifest/chart.h"
 
 /* The bits of --app come first, then those of --image. */
-#define OPTION_BITS ((size_t)2 * APP_COMMANDS_MAX)
+#define OPTION_BITS  ((size_t)2 * APP_COMMANDS_MAX)
+#define REPLICAS_BIT (UINT64_C(1) << OPTION_BITS)
 
 static bool is_executable(const char *path)
 {
@@ -108,35 +109,44 @@ static bool is_image_of_pods(const struct pod_commands *member, struct slice nam
                                  : members_are_pods(member) && slice_eq_str(name, POD_IMAGE_NAME);
 }
 
-uint32_t app_options_used(const struct app_commands *apps, const struct scenario *s)
+uint64_t app_options_used(const struct app_commands *apps, const struct scenario *s)
 {
-    uint32_t used = 0;
+    const bool has_size = s->pod_domain != NULL && s->listed_count == apps->member.replicas;
+    uint64_t used = s->min_replicas != 0 || has_size ? REPLICAS_BIT : 0;
     for (size_t i = 0; i < OPTION_BITS; i++) {
         if (i >= APP_COMMANDS_MAX && is_image_of_pods(&apps->member, name_at(apps, i))) {
-            used |= UINT32_C(1) << i;
+            used |= UINT64_C(1) << i;
         }
         for (size_t k = 0; k < s->app_count; k++) {
-            used |= slice_eq_str(name_at(apps, i), s->apps[k].name) ? UINT32_C(1) << i : 0;
+            used |= slice_eq_str(name_at(apps, i), s->apps[k].name) ? UINT64_C(1) << i : 0;
         }
     }
     return used;
 }
 
-bool app_options_is_unused(const struct app_commands *apps, uint32_t used, struct slice name)
+bool app_options_is_unused(const struct app_commands *apps, uint64_t used, struct slice name)
 {
     for (size_t i = 0; i < OPTION_BITS && name.len > 0; i++) {
-        if (slice_eq(name_at(apps, i), name) && (used & UINT32_C(1) << i) == 0) {
+        if (slice_eq(name_at(apps, i), name) && (used & UINT64_C(1) << i) == 0) {
             return true;
         }
     }
     return false;
 }
 
-void app_options_warn(const struct app_commands *apps, uint32_t used, struct messages *messages)
+bool app_options_ignores_replicas(const struct app_commands *apps, uint64_t used)
 {
+    return apps->member.replicas != 0 && (used & REPLICAS_BIT) == 0;
+}
+
+void app_options_warn(const struct app_commands *apps, uint64_t used, struct messages *messages)
+{
+    if (app_options_ignores_replicas(apps, used)) {
+        messages_warn(messages, "--replicas is ignored: " REPLICAS_ADVICE);
+    }
     for (size_t i = 0; i < OPTION_BITS; i++) {
         const struct slice name = name_at(apps, i);
-        if (name.len > 0 && (used & UINT32_C(1) << i) == 0) {
+        if (name.len > 0 && (used & UINT64_C(1) << i) == 0) {
             messages_warn(
                 messages, "%s %.*s is ignored: none of the scenarios has this name under `apps`%s",
                 i < APP_COMMANDS_MAX ? "--app" : "--image", (int)name.len, (const char *)name.ptr,

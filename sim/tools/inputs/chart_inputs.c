@@ -35,6 +35,9 @@ bool chart_inputs_check(struct app_commands *apps, struct messages *messages)
     } else if (given->generated != NULL && !pods_are_rendered(given)) {
         problem = "--generated needs --render COMMAND";
         culprit = "--generated";
+    } else if (given->replicas != 0 && !members_are_pods(given)) {
+        problem = "--replicas needs --render, --manifest or --start-command";
+        culprit = "--replicas";
     } else if (!pods_have_chart(given)) {
         if (given->container == NULL && given->namespace_name == NULL &&
             given->left_out.count == 0) {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "host_inputs.h"
 #include "scenario/holdings.h"
+#include "scenario/pod_naming.h"
 #include "scenario/runbook_effect.h"
 
 static struct option option_of(const struct run_input *row, size_t at)
@@ -136,6 +137,14 @@ static int check_effect(const struct app_commands *apps, const char *text, struc
     return mistake != NULL ? ERR_USAGE : 0;
 }
 
+static int check_replicas(const char *text, struct messages *messages)
+{
+    uint64_t count = 0;
+    return slice_to_u64(slice_str(text), &count) == 0 && count >= 1 && count <= POD_REPLICAS_MAX
+               ? 0
+               : option_refuse("--replicas", "a number from 1 to 7", text, messages);
+}
+
 /* Checks what the row's type leaves open. Returns 0, or ERR_USAGE after a message. */
 static int check(const struct run_input *row, const struct run_inputs *inputs, const char *text,
                  struct mem *mem, struct messages *messages)
@@ -151,6 +160,9 @@ static int check(const struct run_input *row, const struct run_inputs *inputs, c
     }
     if (row == run_input_named("--effect")) {
         return check_effect(&inputs->apps, text, mem, messages);
+    }
+    if (row == run_input_named("--replicas")) {
+        return check_replicas(text, messages);
     }
     if (row == run_input_named("--volume")) {
         return check_volume(text, messages);

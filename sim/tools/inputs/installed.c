@@ -13,9 +13,9 @@
 
 /* The subdirectories in which a name is looked up. */
 static const char *const groups[] = {
-    "questions/",      "etcd/",         "remedies/",      "races/",         "raft/",
-    "raft/any-store/", "raft/sweeps/",  "raft/long/",     "store-sweeps/",  "hunt/",
-    "regress/",        "applications/", "start-scripts/", "runbook-states/"};
+    "questions/",      "etcd/",         "remedies/",      "races/",        "raft/",
+    "raft/any-store/", "raft/sweeps/",  "raft/long/",     "store-sweeps/", "hunt/",
+    "regress/",        "applications/", "start-scripts/", "chart-basics/", "runbook-states/"};
 #define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
 
 const char *installed_group(size_t index)

@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "inputs/installed.h"
-#include "manifest/chart.h"
+#include "manifest/pod_fit.h"
 #include "messages/user_files.h"
 #include "outfile/outfile.h"
 #include "scenario/name.h"
@@ -138,7 +138,10 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem,
     if (err == 0 && subject->db != NULL && !subject->stored) {
         subject->s = subject->kept.s;
     } else if (err == 0) {
-        chart_name_pods(subject->platforms.given.apps.member.chart, &subject->s);
+        struct buf mistakes = {.mem = mem};
+        err =
+            pod_fit(&subject->platforms.given.apps.member, &subject->s, &mistakes) ? 0 : ERR_USAGE;
+        messages_show(messages, &mistakes);
     }
     if (err == 0 && subject->db != NULL && !subject->stored &&
         (subject->kept.target != NULL || subject->kept.has_other_files)) {

@@ -10,6 +10,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "manifest/chart.h"
+#include "manifest/pod_fit.h"
 #include "messages/user_files.h"
 #include "scenario/printed_command.h"
 #include "shipped/shipped.h"
@@ -299,7 +300,11 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
     int err = platforms_open(platforms, 1, mem, messages);
     kept->apps = platforms->given.apps;
     if (err == 0 && !saved_run_is_real(kept)) {
-        chart_name_pods(kept->apps.member.chart, &kept->s);
+        struct buf mistakes = {.mem = mem};
+        if (!pod_fit(&kept->apps.member, &kept->s, &mistakes)) {
+            messages_show(messages, &mistakes);
+            return ERR_USAGE;
+        }
         chart_prepare(kept->apps.member.chart, kept->s);
     }
     if (err != 0 && !names_programs && platforms->given.programs.count > 0) {

@@ -321,18 +321,28 @@ static const struct app_commands *apps_of(const struct suite_test *test)
                                  : &test->command->platforms.given.apps;
 }
 
-/* True if a scenario of the test has the application that this setting names, or it names none. A
- * scenario that cannot run may have it too, and fails the test with a better reason. */
+static bool is_replicas(const struct suite_setting *setting)
+{
+    return setting->option->input == run_input_named("--replicas");
+}
+
+/* True if a scenario of the test has the application or the size that this setting names, or it
+ * names neither. A scenario that cannot run may have it too, and fails the test with a better
+ * reason. */
 static bool uses(const struct suite_test *test, const struct suite_setting *setting)
 {
     const struct run_input *row = setting->option->input;
-    uint32_t used = 0;
-    if (row == NULL || (row->type != RUN_INPUT_APPS && row->type != RUN_INPUT_IMAGES) ||
+    uint64_t used = 0;
+    if (row == NULL ||
+        (row->type != RUN_INPUT_APPS && row->type != RUN_INPUT_IMAGES && !is_replicas(setting)) ||
         (test->campaign != NULL && campaign_totals(test->campaign).gaps > 0)) {
         return true;
     }
     for (size_t i = 0; scenario_at(test, i) != NULL; i++) {
         used |= app_options_used(apps_of(test), scenario_at(test, i));
+    }
+    if (is_replicas(setting)) {
+        return scenario_at(test, 0) == NULL || !app_options_ignores_replicas(apps_of(test), used);
     }
     return !app_options_is_unused(apps_of(test), used,
                                   slice_of(setting->value, strcspn(setting->value, "=")));
@@ -362,7 +372,8 @@ void suite_check_applications(struct suite *suite)
         ARRAY_EACH (setting, test->entry->settings) {
             if (setting->is_default ? map_get(&settled, key_of(setting)) == NULL
                                     : !uses(test, setting)) {
-                add_error(suite, test, setting->at, slice_str(advice));
+                add_error(suite, test, setting->at,
+                          slice_str(is_replicas(setting) ? REPLICAS_ADVICE : advice));
                 (void)map_put(&settled, key_of(setting), suite);
             }
         }

@@ -51,6 +51,11 @@ static void summarize(const struct campaign_totals *totals, const struct campaig
         add_count(totals->gaps, "scenario", out);
         buf_add_str(out, " not tested");
     }
+    if (totals->misfits > 0) {
+        buf_add_str(out, ", ");
+        add_count(totals->misfits, "case", out);
+        buf_add_str(out, " not run");
+    }
 }
 
 static void end_tables(struct suite *suite, struct suite_test *test, struct call_tables *tables)

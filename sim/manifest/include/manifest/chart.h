@@ -31,6 +31,9 @@ struct chart_error {
 /* Returns NULL, and sets `error`, if the options give no valid manifest. */
 struct chart *chart_open(const struct chart_options *options, struct mem *mem,
                          struct chart_error *error);
+/* Returns the size that the chart has by itself, or by --replicas. Sets `refusal` to NULL, or to
+ * the error with POD_REPLICAS_USUAL after which a single pod was tried. */
+size_t chart_replicas(struct chart *chart, const char **refusal);
 /* Replaces each case with one whose pods have the chart's names and ports. `chart` may be NULL. */
 void chart_name_pods(const struct chart *chart, struct scenario **cases);
 bool chart_has_named(const struct chart *chart, const struct scenario *s);

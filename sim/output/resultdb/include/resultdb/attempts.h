@@ -1,5 +1,6 @@
 /* Which campaigns of a results file make up its last night, and what they have reported: the tables
- * `attempt`, `attempt_run` and `failure_state` of reports/schema.sql, which explains the fields.
+ * `attempt`, `attempt_run`, `not_run` and `failure_state` of reports/schema.sql, which explains the
+ * fields.
  *
  * A night can have several campaigns, and no clock separates it from the next. When a campaign is
  * run again, its previous attempt and all attempts before that one belong to earlier nights.
@@ -27,6 +28,14 @@ int resultdb_attempt_begin(struct resultdb *store, const struct resultdb_start *
 /* Adds the stored run with this ID to the attempt. */
 int resultdb_attempt_add_run(struct resultdb *store, int64_t attempt, const char *id,
                              const char *rerun_of) MUST_CHECK;
+
+struct resultdb_not_run {
+    const char *scenario;
+    const char *reason;
+};
+
+int resultdb_not_run_write(struct resultdb *store, int64_t attempt,
+                           const struct resultdb_not_run *rows, size_t count) MUST_CHECK;
 
 struct resultdb_failure_state {
     const char *scenario;

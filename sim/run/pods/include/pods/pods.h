@@ -133,6 +133,9 @@ void pod_recover(struct pod *pod, bool resets_backoff);
 void pods_make(struct timeline *t);
 
 /* refusals.c */
+/* See run_misfit. */
+bool pods_misfit(const struct pod_commands *member, const struct scenario *s, struct position *at,
+                 struct buf *why);
 /* Appends a line and returns true if the scenario cannot run with these pods. */
 bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out);
 

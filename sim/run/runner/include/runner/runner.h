@@ -44,6 +44,10 @@ int run_find_target(const char *name, struct target *target, struct buf *why) MU
 /* Like target_app_refusals, and also refuses what pods cannot do. */
 size_t run_app_refusals(const struct app_commands *commands, const struct scenario *s,
                         struct position *first, struct buf *out);
+/* True if what is tested lacks something that the case is about, such as a second pod. Then sets
+ * `at`, and appends the reason without a place or line feed. Such a case also has a refusal. */
+bool run_misfit(const struct app_commands *commands, const struct scenario *s, struct position *at,
+                struct buf *why);
 
 /* Appends a line `PATH:LINE:COLUMN: text` to `mistakes` for each flag of the scenario that quorated
  * refuses. Returns their number. */

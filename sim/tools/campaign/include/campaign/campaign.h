@@ -209,6 +209,7 @@ struct campaign_totals {
     uint64_t failing;    /* runs, without those that have only accepted failures */
     size_t accepted;     /* different failures */
     size_t gaps;         /* scenarios that had to be tested, and were not */
+    size_t misfits;      /* shipped cases that were not run, because of run_misfit */
     bool is_interrupted; /* by a signal */
 };
 

@@ -1,0 +1,20 @@
+version: 2
+scenario: chart-first-start
+about: The pods start for the first time. The first one may be killed or deleted before its etcd serves.
+pods: {}
+members: replicas
+boot: cold
+probe: {put: 1s}
+vary:
+  trouble: [none, crash, power-off, deletion]
+timeline:
+  - {at: 0s, start: all}
+  # By then etcd has its first log entry. A single member does not survive an earlier crash, whatever its chart does.
+  - {if: trouble == crash, when: running(etcd-0), within: 1h, after: 80ms, crash: etcd-0, for: 5s, as: hit}
+  - {if: trouble == power-off, when: running(etcd-0), within: 1h, after: 80ms, power-off: etcd-0, for: 15s, as: hit}
+  - {if: trouble == deletion, when: running(etcd-0), within: 1h, after: 80ms, stop: etcd-0, for: 5s, as: hit}
+  - {when: ready(all), within: 1h}
+  - {after: 10s}
+reaches:
+  - {if: trouble != none, at: hit, when: running(etcd-0) and not joined(etcd-0)}
+  - "joined(all) and voters == ${replicas}"

@@ -108,9 +108,9 @@ class Rows(Case):
                 '--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://db-0:2379']}]}}}}""")
         render = ('echo "{apiVersion: v1, kind: Secret, metadata: {name: s}, '
                   f'stringData: {{ETCD_INITIAL_CLUSTER_TOKEN: t$$}}}}" # {ODD}')
-        stored = self.repeat(ONE.replace("members: 1", "pods: {}\nmembers: [etcd-0]"), ON, [
+        stored = self.repeat(ONE.replace("members: 1", "pods: {}\nmembers: replicas"), ON, [
             "--render", render, "--manifest", f"{ODD}/set.yaml", "--container", "db/etcd", "--namespace", "n",
-            "--leave-out", "Field/hostPID"])
+            "--leave-out", "Field/hostPID", "--replicas", "1", "--upgrade-from", render])
         self.assertIn(f"--generated {stored['chart']['generated']}", self.report())
         self.used.add("--generated")
 

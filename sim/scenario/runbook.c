@@ -22,7 +22,7 @@ static const struct key_rule keys[] = {
     {"split-logins", IN(struct scenario, splits_logins), "bool",
      "Counts each process that changes a server as a command, not each `ssh`; default: false"},
     {"first-keys", IN(struct scenario, puts_first_keys), "bool",
-     "Puts a few keys before the timeline begins; default: false"},
+     "Puts a few keys before the timeline begins; default: only with `quorate runbook`"},
     {"backup", IN(struct scenario, runbook_backup), "bool",
      "Requires a usable backup when the script reports success; default: only if it takes one"},
 };

@@ -13,6 +13,7 @@
 #include "messages/user_files.h"
 #include "runbook/runbook_states.h"
 #include "scenario/amendment.h"
+#include "scenario/command.h"
 #include "scenario/hosts_lists.h"
 
 #define NAME_BYTES   48
@@ -169,6 +170,7 @@ struct merge {
     struct amendment amendment;
     const struct scenario *options;
     bool is_state;
+    bool *names_first_keys; /* it is set if the file has that key */
 };
 
 static bool takes_key(const struct merge *merge, const struct tree *root, const char *key)
@@ -196,6 +198,9 @@ static void apply_options(const struct amendment *amendment, struct tree *root,
 {
     const struct merge *merge = (const struct merge *)amendment;
     const struct tree *options = tree_read(merge->options->text, m, mem);
+    const struct tree *runbook = tree_get(root, "runbook");
+    *merge->names_first_keys =
+        runbook != NULL && runbook->kind == TREE_MAP && tree_get(runbook, "first-keys") != NULL;
     if (merge->is_state) {
         start_state_rename(root, merge->options, mem);
     }
@@ -301,6 +306,20 @@ static const char *why_unfit(const struct scenario *s)
     return s->runbook ? NULL : "has `runbook: false`";
 }
 
+/* True if the scenario has its own data, or something in it may expect certain keys or revisions. */
+static bool may_count_on_keys(const struct scenario *s)
+{
+    bool may = s->data.given || s->app_count > 0;
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        const struct step_expect *expect = &s->steps[i].expect;
+        may |= expect->contains.count > 0 || expect->stdout_text != NULL;
+        may |= a->kind == ACTION_CTL && !ctl_action_is(&a->ctl, "put", NULL) &&
+               !ctl_action_is(&a->ctl, "member", NULL);
+    }
+    return may;
+}
+
 /* Returns NULL after a message. */
 static struct scenario *read_options(const struct cluster_options *options,
                                      const struct start_state *state, const char *const *command,
@@ -334,11 +353,12 @@ struct scenario *runbook_scenario(const struct cluster_options *options, const c
         return NULL;
     }
     struct scenario *s = read_options(options, state, command, mem, messages);
+    bool names_first_keys = false;
     path = state != NULL ? start_state_path(state, mem) : path;
     if (s != NULL && path != NULL) {
         struct scenario *of_options = s;
-        s = read_file(path, &(struct merge){{apply_options}, of_options, state != NULL}, mem,
-                      messages);
+        const struct merge merge = {{apply_options}, of_options, state != NULL, &names_first_keys};
+        s = read_file(path, &merge, mem, messages);
         scenario_free(of_options);
     }
     if (s == NULL) {
@@ -349,6 +369,9 @@ struct scenario *runbook_scenario(const struct cluster_options *options, const c
                        why_unfit(s));
         scenario_free(s);
         return NULL;
+    }
+    if (!names_first_keys) {
+        s->puts_first_keys = !s->cold && (state != NULL || !may_count_on_keys(s));
     }
     s->until_ns = options->until_ns != 0 ? options->until_ns : s->until_ns;
     return s;

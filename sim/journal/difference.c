@@ -41,8 +41,7 @@ static bool is_hidden(const struct state_comparison *c, const struct state_fact 
 }
 
 /* `old` or `new` may be NULL, here and below. */
-static bool is_same_setting(const struct state_comparison *c, const struct state_fact *old,
-                            const struct state_fact *new)
+static bool is_same_setting(const struct state_fact *old, const struct state_fact *new)
 {
     const struct state_fact *any = old != NULL ? old : new;
     /* Where the settings are written down is not itself in force. */
@@ -52,9 +51,8 @@ static bool is_same_setting(const struct state_comparison *c, const struct state
     if (old != NULL && new != NULL) {
         return old->unadded != NULL && (new->is_default || are_equal(old->unadded, new->value));
     }
-    /* The defaults of a member that has joined or left would bury all else. */
-    const bool has_stayed = (c->before->members & c->after->members & bit(any->member)) != 0;
-    return any->is_default && !has_stayed;
+    /* The many defaults of a new member, or of a new version's settings, would bury all else. */
+    return any->is_default;
 }
 
 static bool is_version_default(const struct state_comparison *c, const struct state_fact *old,
@@ -62,7 +60,7 @@ static bool is_version_default(const struct state_comparison *c, const struct st
 {
     const struct state_fact *any = old != NULL ? old : new;
     return has_other_version(c, any->member) &&
-           (new == NULL || (new->is_default && (old == NULL || old->is_default)));
+           (new == NULL || (old != NULL && old->is_default && new->is_default));
 }
 
 static enum side_effect side_effect_of(const struct state_comparison *c,
@@ -92,7 +90,7 @@ static void compare(struct state_comparison *c, const struct state_fact *old,
 {
     const struct state_fact *any = old != NULL ? old : new;
     if (are_equal(value_of(old), value_of(new)) || is_hidden(c, any) ||
-        (any->topic == TOPIC_SETTINGS && is_same_setting(c, old, new))) {
+        (any->topic == TOPIC_SETTINGS && is_same_setting(old, new))) {
         return;
     }
     difference_add(c, (struct state_change){

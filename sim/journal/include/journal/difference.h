@@ -11,7 +11,7 @@ enum side_effect {
     SIDE_FURTHER_BACKUP,
     SIDE_NEW_KEYS,        /* one entry for all of them: `name` is the first, `count` their number */
     SIDE_OF_MEMBERSHIP,   /* a fact of a member that has joined or left, other than its role */
-    SIDE_VERSION_DEFAULT, /* the default of another version, or a setting that only one has */
+    SIDE_VERSION_DEFAULT, /* the default of another version, or a setting that it lacks */
     /* A new ID of a member that was damaged before, or in a restored or forced cluster. */
     SIDE_OF_REPAIR
 };

@@ -86,8 +86,43 @@ void lacks_note_exit(struct lacks *lacks, const char *program, int64_t now_ns)
     }
 }
 
+static bool has_word(const char *words, const char *word)
+{
+    for (struct slice rest = slice_str(words); rest.len > 0;) {
+        if (slice_eq_str(text_word(&rest), word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns what is wrong if a program of this name was looked for; NULL: it is not built in. */
+static const char *built_in_words(const char *name)
+{
+    static const char of_sh[] =
+        ". : alias bg break cd chdir command continue eval exec exit export "
+        "fg getopts hash jobs local read readonly return set shift times "
+        "trap type ulimit umask unalias unset wait";
+    static const char of_bash[] = "[[ ]] bind builtin caller compgen complete compopt coproc "
+                                  "declare dirs disown enable fc function help history let logout "
+                                  "mapfile popd pushd readarray select shopt source suspend time "
+                                  "typeset";
+    if (has_word(of_sh, name)) {
+        return " is built into the shell, and is no program; run it within `sh -c`";
+    }
+    return has_word(of_bash, name)
+               ? " is built into bash, and neither `sh` nor another program can run it; start the "
+                 "script with `#!/bin/bash`, or use `bash -c`"
+               : NULL;
+}
+
 void lack_describe(const struct lack *lack, struct buf *out)
 {
+    const char *built_in = lack->kind == LACK_COMMAND ? built_in_words(lack->name) : NULL;
+    if (built_in != NULL) {
+        buf_printf(out, "`%s`%s", lack->name, built_in);
+        return;
+    }
     static const char *const words[][2] = {
         [LACK_COMMAND] = {"the command ", " is not installed; install it on this machine"},
         [LACK_TOOL] = {"Quorate does not support ", "; it simulates nothing for it to talk to"},

@@ -1,12 +1,8 @@
 /* Decides in which image a container runs, and whether this machine's programs can stand in for an
  * image that is not given. */
-#include <stdlib.h>
-
 #include "base/text.h"
 #include "reading.h"
 
-#define VERSION(minor, patch) ((minor)*1000UL + (patch))
-#define MINOR(version)        ((version) / 1000)
 /* Asking etcd for a flag takes a start of it. All versions have these. */
 #define COMMON_FLAGS \
     "--name|-dir|-peer-urls|-client-urls|--initial-cluster|cert-auth|trusted-ca-file"
@@ -47,37 +43,20 @@ static const char *last_name(const char *path)
     return slash != NULL ? slash + 1 : path;
 }
 
-/* A version without a patch number stands for the latest patch. */
-static unsigned long version_of(const char *text)
+static enum image_shell shell_of(const char *path, const char *tag, enum image_kind kind)
 {
-    text += strcspn(text, "0123456789");
-    if (strncmp(text, "3.", 2) != 0) {
-        return 0;
+    if (text_has_any(path, KUBERNETES_IMAGES "|" RELEASE_IMAGES)) {
+        return etcd_image_shell(tag, kind == IMAGE_RELEASE);
     }
-    char *end = NULL;
-    const unsigned long minor = strtoul(text + 2, &end, 10);
-    return VERSION(minor, *end == '.' ? strtoul(end + 1, NULL, 10) : 999);
-}
-
-/* The images of etcd had BusyBox until 2019, and then Debian. Since 2020, that of Kubernetes has a
- * static bash as its `sh`. */
-static enum image_shell shell_of(const char *path, unsigned long version)
-{
-    const bool is_of_kubernetes = text_has_any(path, KUBERNETES_IMAGES);
-    const bool is_of_etcd = is_of_kubernetes || text_has_any(path, RELEASE_IMAGES);
-    if (text_has_any(path, "/busybox$|/alpine$") ||
-        (is_of_etcd && version != 0 && version <= VERSION(3, 13))) {
+    if (text_has_any(path, "/busybox$|/alpine$")) {
         return SHELL_BUSYBOX;
     }
-    if (text_has_any(path, "/bash$")) {
-        return SHELL_BUSYBOX_AND_BASH;
-    }
-    return is_of_kubernetes && version >= VERSION(4, 9) ? SHELL_BASH_AS_SH : SHELL_OF_MACHINE;
+    return text_has_any(path, "/bash$") ? SHELL_BUSYBOX_AND_BASH : SHELL_OF_MACHINE;
 }
 
 static const char *lacks_of(const char *path, const struct image *image)
 {
-    if (image->shell == SHELL_LEFT_OUT) {
+    if (image->shell == SHELL_LEFT_OUT || image->shell == SHELL_UNKNOWN) {
         return "";
     }
     if (text_has_any(path, "/busybox$")) {
@@ -105,23 +84,27 @@ static struct image image_of(struct reading *r, const struct tree *t)
     struct image image = {.reference = mem_strdup(r->mem, full, strcspn(full, "@"))};
     const char *container = field_required(r, t, "name");
     const char *name = last_name(image.reference);
-    const char *tag = name + strcspn(name, ":");
+    const char *end = name + strcspn(name, ":");
+    const char *no_tag = strchr(full, '@') != NULL ? "" : "latest";
+    const char *tag = *end == ':' ? end + 1 : no_tag;
     /* The marks at its ends let a mirror's prefix match. */
     const char *path =
-        text_printf(r->mem, "^/%.*s$", (int)(tag - image.reference), image.reference);
+        text_printf(r->mem, "^/%.*s$", (int)(end - image.reference), image.reference);
     if (reading_leaves_out(r, "Image", container) || strcmp(path, "^/etcd$") == 0) {
         image.kind = IMAGE_ETCD;
     } else if (text_has_any(path, KUBERNETES_IMAGES "|" RELEASE_IMAGES)) {
-        image.kind = text_has_any(path, RELEASE_IMAGES) ? IMAGE_RELEASE : IMAGE_ETCD;
-        image.is_plain = image.has_root = true;
+        const bool is_release = text_has_any(path, RELEASE_IMAGES) || etcd_image_is_copy(tag);
+        image.kind = is_release ? IMAGE_RELEASE : IMAGE_ETCD;
+        image.is_plain = strcmp(tag, "v3.0.2") != 0;
+        image.has_root = true;
     } else if (text_has_any(path, SYSTEM_IMAGES "|/bash$|/os-shell$|/bitnami-shell$")) {
         image.kind = IMAGE_TOOLS;
         image.is_plain = !text_has_any(path, "/bash$");
         image.has_root = text_has_any(path, SYSTEM_IMAGES "|/bash$");
     }
-    image.version = *tag == ':' && strstr(name, "etcd") != NULL ? version_of(tag) : 0;
-    image.shell =
-        reading_leaves_out(r, "Image", container) ? SHELL_LEFT_OUT : shell_of(path, image.version);
+    image.version = strstr(name, "etcd") != NULL ? etcd_version_of(tag) : 0;
+    image.shell = reading_leaves_out(r, "Image", container) ? SHELL_LEFT_OUT
+                                                            : shell_of(path, tag, image.kind);
     image.lacks = lacks_of(path, &image);
     image.given = app_commands_image(apps, slice_str(container));
     if (image.given == NULL && strcmp(full, field_required(r, r->container, "image")) == 0) {
@@ -197,23 +180,31 @@ static bool runs_tools(const struct manifest_container *c)
 static unsigned occasions_of_command(const struct image *image, const struct manifest_container *c,
                                      struct text_list command, unsigned when_run)
 {
-    const unsigned long v = image->version;
-    const bool is_distroless = v >= VERSION(5, 7) || (MINOR(v) == 4 && v >= VERSION(4, 24));
     if (!is_tool(command)) {
         return 0;
     }
     const char *program = command.items[0];
-    if (image->kind != IMAGE_TOOLS && image->is_plain && v == 0) {
-        return MANIFEST_ON_FAILURE; /* its shell depends on the version */
+    if (image->shell == SHELL_NONE || image->shell == SHELL_UNKNOWN) {
+        return when_run;
     }
     if (image->kind != IMAGE_OTHER) {
-        return image->kind == IMAGE_RELEASE && is_distroless ? when_run : 0;
+        /* The kind of its shell depends on the version. */
+        return image->kind == IMAGE_RELEASE && image->version == 0 ? MANIFEST_ON_FAILURE : 0;
     }
     const bool is_common =
         words_include("sh bash ash dash env sleep true test cat cp mkdir chown chmod rm curl",
                       last_name(program));
     return is_common || mounts_find(c, program) != NULL ? MANIFEST_ON_FAILURE
                                                         : when_run | MANIFEST_ON_FAILURE;
+}
+
+static const char *absence_words(enum image_shell shell)
+{
+    switch (shell) {
+    case SHELL_NONE: return "has no shell";
+    case SHELL_UNKNOWN: return "is not known to have a shell";
+    default: return "is not given";
+    }
 }
 
 static void check_stand_in(struct reading *r, const struct tree *t, const struct image *image,
@@ -231,12 +222,10 @@ static void check_stand_in(struct reading *r, const struct tree *t, const struct
                      "Container/%s to test without it",
                      c->name, c->args.items[0], image->reference, c->name, c->name);
     } else if (occasions != 0) {
-        const bool lacks_shell = image->kind == IMAGE_RELEASE && image->version != 0;
         reading_omit(r, tree_get(t, "image"), occasions,
                      "the container %s runs other programs than etcd's, and %s %s; pass --image "
                      "%s=DIR, or --leave-out Image/%s to use those of this machine",
-                     c->name, image->reference, lacks_shell ? "has no shell" : "is not given",
-                     c->name, c->name);
+                     c->name, image->reference, absence_words(image->shell), c->name, c->name);
     }
 }
 
@@ -298,6 +287,11 @@ static bool has_livez(unsigned long version)
     return version >= VERSION(5, 11) || (MINOR(version) == 4 && version >= VERSION(4, 29));
 }
 
+bool etcd_has_livez(const char *version)
+{
+    return has_livez(etcd_version_of(version));
+}
+
 /* Returns a flag on a command line of etcd that the version under test lacks, or NULL. */
 static const char *find_unknown_flag(struct reading *r)
 {
@@ -329,7 +323,7 @@ void images_compare_versions(struct reading *r)
 {
     const struct image image = image_of(r, r->container);
     const struct target *target = r->options->target;
-    const unsigned long tested = version_of(target->version);
+    const unsigned long tested = etcd_version_of(target->version);
     const bool runs_own = image.given != NULL && strchr(target->name, '=') == NULL;
     if (runs_own || image.version == tested) {
         return;

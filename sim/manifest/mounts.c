@@ -187,7 +187,11 @@ static size_t volume_index(struct reading *r, const struct tree *mount, const ch
     const struct tree *claim = find_claim(r, name);
     const struct tree *t = find_volume(r, name);
     struct manifest_volume *volume = ARRAY_PUSH(r->mem, m->volumes);
-    *volume = (struct manifest_volume){.name = name, .kind = MANIFEST_CLAIM};
+    *volume = (struct manifest_volume){.name = name,
+                                       .kind = MANIFEST_CLAIM,
+                                       .is_file_system =
+                                           claim != NULL || tree_get(t, "ephemeral") != NULL ||
+                                           tree_get(t, "persistentVolumeClaim") != NULL};
     if (claim != NULL) {
         check_claim(r, field_map(r, claim, "spec"), name);
     } else if (t != NULL) {

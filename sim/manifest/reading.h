@@ -224,8 +224,10 @@ void other_objects_check(struct reading *r);
 
 /* shells.c */
 enum image_shell {
-    SHELL_OF_MACHINE, /* the image is like Debian, or unknown */
-    SHELL_BUSYBOX,    /* and no bash */
+    SHELL_OF_MACHINE, /* the image is like Debian, or not one of etcd's own */
+    SHELL_NONE,
+    SHELL_UNKNOWN, /* of an image of etcd, some of whose tags have none */
+    SHELL_BUSYBOX, /* and no bash */
     SHELL_BUSYBOX_AND_BASH,
     SHELL_BASH_AS_SH, /* and not by its own name */
     SHELL_LEFT_OUT    /* --leave-out Image/NAME: bash, by both names */
@@ -234,6 +236,18 @@ enum image_shell {
 /* Gives a container without --image the shells of its image. Its commands must be complete. */
 void shells_provide(struct reading *r, const struct tree *t, enum image_shell shell,
                     struct manifest_container *c);
+
+/* etcd_images.c */
+#define VERSION(minor, patch) ((minor)*1000UL + (patch))
+#define MINOR(version)        ((version) / 1000)
+
+/* Returns the first version of etcd 3 in the text; 0: none. One without a patch number stands for
+ * the latest patch. */
+unsigned long etcd_version_of(const char *text);
+/* True if this tag in the registry of Kubernetes is a copy of a release of etcd. */
+bool etcd_image_is_copy(const char *tag);
+/* `tag` is empty for a reference that has only a digest. */
+enum image_shell etcd_image_shell(const char *tag, bool is_release);
 
 /* supplied_files.c */
 /* Adds the files of the service account, and with --tls those of missing Secrets. */

@@ -170,7 +170,7 @@ void shells_provide(struct reading *r, const struct tree *t, enum image_shell sh
     if (r->error != NULL) {
         return;
     }
-    if (shell == SHELL_OF_MACHINE) {
+    if (shell == SHELL_OF_MACHINE || shell == SHELL_NONE || shell == SHELL_UNKNOWN) {
         check_machine_shell(r, t, c);
         return;
     }

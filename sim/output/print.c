@@ -150,7 +150,8 @@ static void print_counted(struct printing *t, const char *title, const char *tex
 /* True for the caveats that even short outputs print. */
 static bool is_prominent(const struct caveat *caveat)
 {
-    return caveat_distorts_metrics(caveat->kind) || caveat->kind == CAVEAT_APPLICATION;
+    return caveat_distorts_metrics(caveat->kind) || caveat->kind == CAVEAT_APPLICATION ||
+           caveat->kind == CAVEAT_PROBE_KILL;
 }
 
 /* True for the caveats that short outputs only count. */
@@ -163,7 +164,7 @@ static bool is_minor(const struct journal *journal, const struct caveat *caveat)
 static void print_prominent_caveats(struct printing *t)
 {
     ARRAY_EACH (caveat, t->journal->caveats) {
-        if (is_runbook_warning(t->journal, caveat)) {
+        if (is_runbook_warning(t->journal, caveat) || caveat->kind == CAVEAT_PROBE_KILL) {
             print_counted(t, LABEL_WARNING, caveat->text, 1);
         } else if (is_prominent(caveat)) {
             print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);

@@ -26,6 +26,9 @@ bool pod_deletion_overlaps(const struct facts *facts, const struct pod_event *de
 /* True if a fault has hit the pod, slowed the leader or kept the pod from a quorum in this time. */
 bool pod_was_hindered(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
 
+/* pod_probe_kills.c. To be called only if the pods pass their probes in the end. */
+void warn_of_probe_kills(struct journal *journal);
+
 /* A request that may have changed the membership. */
 struct member_request {
     int64_t sent_ns;     /* NEVER_NS: none was seen */

@@ -118,6 +118,9 @@ static bool are_of_scenario(const struct journal *journal, uint64_t absent)
 void check_pod_outcome(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
+    if (journal->pods->have_all_served) {
+        warn_of_probe_kills(journal);
+    }
     if (!journal->pods->have_all_served || !journal->survey.is_taken) {
         return; /* the run has no pods, or has ended before they all served */
     }

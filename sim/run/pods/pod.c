@@ -109,10 +109,21 @@ static void on_etcd_ended(struct member *m, void *data)
 
 static void on_container_ended(struct task *task, void *data);
 
+/* The kubelet reports a pod's status only after it has started a container, which includes the
+ * postStart hook, and the stop after a failed one (kubernetes/kubernetes issue 85966). */
+static void report_address(struct pod *pod)
+{
+    if (pod->hides_address) {
+        pod->hides_address = false;
+        pods_publish(pod->t);
+    }
+}
+
 static void on_post_start_done(struct pod_handler *handler, const char *failure)
 {
     struct pod *pod = handler->command.pod;
     if (failure == NULL) {
+        report_address(pod);
         pod_probes_begin(pod);
     } else {
         pod_restart_container(pod,
@@ -151,6 +162,8 @@ void pod_create(struct pod *pod, const struct manifest *manifest)
     pod->manifest = manifest;
     pod->is_requested = false;
     pod_assign_address(pod);
+    pod->hides_address =
+        manifest->init_containers.count == 0 && manifest->container.post_start.kind != HANDLER_NONE;
     pod->generation++;
     pod->stage = pod->exits = 0;
     pod->kill_reason = NULL;
@@ -238,6 +251,7 @@ static void on_container_ended(struct task *task, void *data)
     engine_digest(pod->t->engine, (uint64_t)task->exit_code);
     cancel_handlers(pod);
     kill_leftovers(pod);
+    report_address(pod);
     if (!pod_initializes(pod)) {
         pod_record(pod, (struct pod_event){.kind = POD_EVENT_EXITED});
     }

@@ -81,6 +81,7 @@ enum defect {
     DEFECT_INIT,
     DEFECT_NO_ETCD,
     DEFECT_TLS,
+    DEFECT_POST_START,
     DEFECT_UNREACHABLE,
     DEFECT_PROBE,
     DEFECT_NO_VOTER,
@@ -103,6 +104,7 @@ static const struct {
     [DEFECT_PENDING] = {"pending", "has no pod"},
     [DEFECT_NO_ETCD] = {"no-etcd", "runs its command but no etcd"},
     [DEFECT_TLS] = {"tls", "has a wrong setup of TLS"},
+    [DEFECT_POST_START] = {"post-start", "has no name in DNS while its postStart hook waits"},
     [DEFECT_UNREACHABLE] = {"unreachable", "does not listen at its URLs"},
     [DEFECT_NO_VOTER] = {"no-voter", "runs etcd but is no voter of the cluster"},
     [DEFECT_NOT_SERVING] = {"not-serving", "runs etcd but has no leader or does not serve"},
@@ -141,6 +143,9 @@ static enum defect defect_of(const struct pod *pod)
     if (m->tls_problem != NULL) {
         return DEFECT_TLS;
     }
+    if (pod->hides_address && pod->post_start.is_busy) {
+        return DEFECT_POST_START;
+    }
     if (m->deaf_to_clients || m->misaddressed) {
         return DEFECT_UNREACHABLE;
     }
@@ -167,6 +172,12 @@ static void explain_readiness(const struct pod *pod, struct buf *text)
         buf_printf(text, "\n%s", failure);
     } else if (pod->post_start.is_busy) {
         buf_add_str(text, "\nits postStart hook still runs");
+    }
+    if (pod->hides_address && pod->post_start.is_busy && !has_serving_voter(pod)) {
+        buf_add_str(text, "\nwithout an init container, Kubernetes publishes a pod's address only "
+                          "after that hook, even with publishNotReadyAddresses, so a hook that "
+                          "waits for a quorum is a deadlock\nlet the hook wait in the background "
+                          "with its output redirected, or add an init container");
     }
     if (pods->chart == NULL || pod->is_ready || has_serving_voter(pod)) {
         return;

@@ -63,7 +63,7 @@ static void release_addresses(struct pod_network *network)
 
 static bool selects(const struct manifest_service *service, const struct pod *pod)
 {
-    if (pod->state == POD_ABSENT) {
+    if (pod->state == POD_ABSENT || pod->hides_address) {
         return false;
     }
     const struct pods *pods = pod->t->pods;

@@ -88,14 +88,15 @@ static void provide(struct pod *pod, const struct manifest_volume *own)
         provide_files(pod, own);
         return;
     }
-    machine_provide_volume(
-        pod->m->host,
-        &(struct volume){.name = own->name,
-                         .permissions =
-                             own->kind == MANIFEST_CLAIM ? claim_permissions(pod) : ACCESSPERMS,
-                         .is_in_memory = own->kind == MANIFEST_MEMORY,
-                         .group = pod->manifest->fs_group,
-                         .keeps_groups = pod->files->generation == pod->generation});
+    struct volume_file lost_and_found = {.path = "lost+found", .mode = S_IFDIR | S_IRWXU};
+    struct volume volume = {
+        .name = own->name,
+        .permissions = own->kind == MANIFEST_CLAIM ? claim_permissions(pod) : ACCESSPERMS,
+        .is_in_memory = own->kind == MANIFEST_MEMORY,
+        .files = {.items = &lost_and_found, .count = own->is_file_system ? 1 : 0},
+        .group = pod->manifest->fs_group,
+        .keeps_groups = pod->files->generation == pod->generation};
+    machine_provide_volume(pod->m->host, &volume);
 }
 
 static void on_update(struct engine_event *event)

@@ -54,7 +54,8 @@ void holdings_pack(const struct journal *journal, struct buf *out)
         buf_printf(out, "%c\n", LINE_ALL_HELD);
     }
     ARRAY_EACH (caveat, journal->caveats) {
-        if (caveat->kind == CAVEAT_APPLICATION || is_runbook_warning(journal, caveat)) {
+        if (caveat->kind == CAVEAT_APPLICATION || caveat->kind == CAVEAT_PROBE_KILL ||
+            is_runbook_warning(journal, caveat)) {
             buf_printf(out, "%c%.*s\n",
                        caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING,
                        (int)strcspn(caveat->text, "\n"), caveat->text);

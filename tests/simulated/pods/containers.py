@@ -10,7 +10,7 @@ import sys
 import unittest
 import unittest.mock
 
-from chart_case import DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, Case, container, hook, manifest, mount
+from chart_case import CLAIM, DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, Case, container, hook, manifest, mount
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import ABORTED, STALLED, UNDECIDED, UNSAFE
@@ -37,6 +37,18 @@ exec etcd --config-file /etc/conf/etcd.yaml"""
                    "in / as 7 of 8 9: shared", "/left: No such file", "/tmp/a': Read-only", "/b': Read-only",
                    "/c': Read-only", " /seen/d ", "resource busy", "cross-device", "claim 2775 0:9", "..data/start",
                    "namespace default")
+
+    def test_only_the_root_of_a_new_claim_has_lost_and_found(self):
+        volumes = [{"name": "empty", "emptyDir": {}}, {"name": "node", "hostPath": {"path": "/x"}},
+                   {"name": "own", "ephemeral": {"volumeClaimTemplate": {"spec": CLAIM}}}]
+        mounts = [DATA, mount("data", "/m/data"), mount("data", "/m/sub", subPath="sub"), *(mount(v["name"], f"/m/{v['name']}") for v in volumes)]
+        found = "cd /m; echo has $(stat -c '%n %u:%g %a' */l*).; rmdir data/l*"
+        main = container(f"{found}; exec {ETCD}", mounts)
+        options = ("--manifest", "m.yaml", "--leave-out", "Volume/node")
+        self.check(DELETION, manifest(main, volumes=volumes), "has own/lost+found 0:0 700.",
+                   "has data/lost+found 0:0 700 own/lost+found 0:0 700.", options=options)
+        self.check(IDLE, manifest(main, volumes=volumes, securityContext={"fsGroup": 7, "runAsUser": 5}),
+                   "has data/lost+found 0:7 2770 own/lost+found 0:7 2770.", options=options)
 
     def test_a_script_needs_its_mode(self):
         main = container("", [DATA, mount("files", "/scripts")], command=["/scripts/start"])
@@ -111,6 +123,17 @@ class Images(Case):
         for name, code in ("own-tool", UNDECIDED), ("curl", STALLED), ("later", STALLED):
             main = container(f"PATH=$PATH:/s; {name} 2>/dev/null; /bin/false", [mount("files", "/s")])
             self.check(IDLE, manifest(main, {"later": "#!/bin/sh"}, 0o755), code=code)
+
+    def test_a_built_in_command_is_not_to_be_installed(self):
+        for script, words in ("pushd /", "`pushd` is built into bash"), ("env cd /", "`cd` is built into the shell"):
+            said = self.check(IDLE, manifest(container(f"{script} && exec {ETCD}")), words, code=UNDECIDED)
+            self.assertNotIn("install", said)
+
+    def test_a_probe_cannot_use_a_shell_that_the_image_lacks(self):
+        for tag, words in ("3.6.6-0", "has no shell"), ("3.5.23-0", "is not known to have a shell"):
+            main = container("", image=f"registry.k8s.io/etcd:{tag}", command=ETCD.split(),
+                             readinessProbe={"exec": {"command": ["/bin/sh", "-c", "true"]}})
+            self.check(IDLE, manifest(main), f"{tag} {words}", code=UNDECIDED)
 
     def test_a_command_that_is_found_later_in_path_is_no_lack(self):
         main = container("", command=["etcd", "--data-dir=/proc/etcd"], env=[{"name": "PATH", "value": "/a:/usr/local/bin"}])

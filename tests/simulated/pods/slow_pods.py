@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""Pods that load slowly or lack a quorum, and what their probes do then: slow_pods.py QUORATE [TEST]."""
+"""Pods that load slowly or wait for a quorum, with their probes and hooks: slow_pods.py QUORATE [TEST]."""
 import pathlib
+import re
 import sys
 import unittest
 
-from chart_case import ETCD, IDLE, Case, container, manifest
+from chart_case import ETCD, IDLE, Case, container, hook, manifest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import UNDECIDED, UNMET
+from support.case import STALLED, UNDECIDED, UNMET
 
 ROLLING = "timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s}}]"
 HEALTH = {"httpGet": {"path": "/health", "port": 2379}, "periodSeconds": 2}
@@ -45,6 +46,55 @@ class Readiness(SlowCase):
         self.roll("has slowed no start", replicas=1, scenario=IDLE, code=UNDECIDED)
 
 
+class PostStart(SlowCase):
+    WAIT = "until etcdctl --command-timeout=1s put a b; do sleep 20; done"
+
+    def start(self, script, *lines, code=0, **pod):
+        main = container(member_of(2, "--heartbeat-interval=500 --election-timeout=2500"),
+                         lifecycle={"postStart": hook(script)["preStop"]})
+        text = manifest(main, replicas=2, stateful_set={"podManagementPolicy": "Parallel"}, **pod)
+        return self.check(IDLE, text, *lines, code=code, replicas=2)
+
+    def test_a_hook_that_waits_for_a_quorum_is_a_deadlock(self):
+        self.start(self.WAIT, "fingerprint: pod/serves/post-start", "only after that hook", code=STALLED)
+
+    def test_an_init_container_publishes_the_address_earlier(self):
+        self.start(self.WAIT, initContainers=[container("true", name="init")])
+
+    def test_the_hook_may_wait_in_the_background(self):
+        self.start(f"({self.WAIT}) >/dev/null 2>&1 &")
+
+    def test_a_failed_hook_also_ends_the_wait_for_the_address(self):
+        self.start("getent hosts $HOSTNAME.etcd", "is stopped, because its postStart hook")
+
+
+class Kills(SlowCase):
+    OUTAGE = "timeline: [{at: 1s, crash: [etcd-1, etcd-2], for: 12s}, {after: 13s}]"
+    NO_QUORUM = "the liveness probe (httpGet /health) killed a pod that only lacked a quorum"
+
+    def test_a_kill_for_the_lack_of_a_quorum_is_a_warning_in_each_output(self):
+        self.roll(self.NO_QUORUM, "/livez", scenario=self.OUTAGE, pods="{}", livenessProbe=HEALTH)
+        (self.dir / "quorate.yaml").write_text(
+            "on: sim:etcd\ntests:\n  chart: {scenarios: [s.yaml], manifest: m.yaml, seeds: 1}\n")
+        for command in ["test"], ["campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml"]:
+            self.assertRegex(" ".join(self.quorate(*command).split()), "warning: [^:]*" + re.escape(self.NO_QUORUM))
+
+    def test_a_kill_of_a_paused_member_is_the_purpose_of_the_probe(self):
+        said = self.roll("its container is stopped", scenario="timeline: [{at: 1s, pause: etcd-0, for: 12s}, {after: 13s}]",
+                         pods="{}", replicas=1, livenessProbe=HEALTH)
+        self.assertNotIn("killed a pod", said)
+
+    def test_a_kill_during_the_load_is_a_warning_and_the_next_start_is_fast(self):
+        said = self.roll("killed a pod while its etcd loaded", "add a startup probe", replicas=1, readinessProbe=HEALTH,
+                         livenessProbe=HEALTH)
+        self.assertEqual(said.count(LOADS), 1)
+
+    def test_the_wait_for_a_late_readiness_probe_causes_no_kill(self):
+        said = self.roll(LOADS, replicas=1, readinessProbe={**HEALTH, "initialDelaySeconds": 40},
+                         livenessProbe={**HEALTH, "periodSeconds": 5})
+        self.assertNotIn("its container is stopped", said)
+
+
 class FurtherProbes(SlowCase):
     def test_a_load_waits_for_the_first_result_of_the_probe(self):
         for timing in {}, {"initialDelaySeconds": 15, "periodSeconds": 20}:
@@ -60,6 +110,9 @@ class FurtherProbes(SlowCase):
 
     def test_a_startup_probe_of_health_makes_up_for_a_probe_of_the_port(self):
         self.roll(readinessProbe=PORT, startupProbe={**HEALTH, "failureThreshold": 30})
+
+    def test_a_load_lasts_until_the_rollout_of_many_pods_has_taken_the_quorum(self):
+        self.roll(TOO_EARLY, code=UNMET, replicas=7, readinessProbe=PORT)
 
     def test_two_pods_cannot_avoid_the_outage(self):
         self.roll("with fewer than three pods", replicas=2, readinessProbe=PORT)

@@ -51,6 +51,7 @@ enum manifest_volume_kind {
 struct manifest_volume {
     const char *name;
     enum manifest_volume_kind kind;
+    bool is_file_system; /* it is provisioned for a claim, and begins with lost+found */
     ARRAY(struct manifest_file) files;
 };
 
@@ -197,5 +198,8 @@ struct release_key release_of_case(const struct scenario *s);
 struct rendered chart_install(const struct chart *chart, struct release_key release);
 struct rendered chart_upgrade(const struct chart *chart, struct release_key release,
                               size_t replicas);
+
+/* True if a version such as "etcd 3.5.30" serves /livez and /readyz. */
+bool etcd_has_livez(const char *version);
 
 #endif

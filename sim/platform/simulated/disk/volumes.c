@@ -93,8 +93,9 @@ static struct inode *descend(struct inode *at, const char *path, const struct vo
         const struct entry *entry = names_entry(at, name, true);
         const bool is_file = file != NULL && rest.len == 0;
         if (entry->now == NULL || is_file) {
-            struct inode *made =
-                is_file ? disk_create(at->disk, file->bytes).inode : inode_new(at->disk, true);
+            struct inode *made = is_file && !S_ISDIR(file->mode)
+                                     ? disk_create(at->disk, file->bytes).inode
+                                     : inode_new(at->disk, true);
             made->attributes = at->attributes;
             made->attributes.mode = is_file ? file->mode : at->attributes.mode;
             made->attributes.user = 0;
@@ -138,8 +139,9 @@ void disk_provide_volume(struct disk *disk, const struct volume *volume)
     if (volume->has_given_files) {
         names_clear(root);
     }
-    ARRAY_EACH (file, volume->files) {
-        (void)descend(root, file->path, file);
+    /* Other volumes get their files only when they are new. */
+    for (size_t i = 0; i < volume->files.count && (is_new || volume->has_given_files); i++) {
+        (void)descend(root, volume->files.items[i].path, &volume->files.items[i]);
     }
     if (volume->group != VOLUME_NO_GROUP && (is_new || !volume->keeps_groups)) {
         give_to_group(root, volume->group, volume->has_given_files ? 0440 : 0660);

@@ -59,6 +59,7 @@ struct pod {
     const struct manifest *manifest; /* that it was created from; NULL: it never was */
     unsigned generation;             /* how often it has been created */
     const char *address;
+    bool hides_address;      /* the kubelet has yet to report it, so the pod is no endpoint */
     struct pod_files *files; /* see container.h */
     enum pod_state state;
     bool is_ready;

@@ -1,12 +1,15 @@
 /* `pods: {slow-start: true}`: the etcd of a pod that replaces another one loads its database
  * slowly.
  *
- * A readiness probe that looks only after the load has shown nothing, so the load waits for it. It
- * does not wait so long that another probe kills the container. */
+ * A readiness probe that looks only after the load has shown nothing, so the load waits for it.
+ * Once the next pod has gone too early, it also waits until a larger cluster has lost its quorum.
+ * It does not wait so long that another probe kills the container. */
 #include "impl.h"
+#include "journal/member_sets.h"
 
 #define FIRST_LOOK_MAX_NS (25 * SEC_NS) /* for which a load waits for the readiness probe */
 #define READY_NS          (5 * SEC_NS)  /* for which it goes on in a pod that is ready */
+#define LOAD_MAX_NS       (2 * MIN_NS)
 
 static bool has_failed_since(const struct pod_probe *probe, int64_t since_ns)
 {
@@ -21,15 +24,29 @@ static bool is_about_to_kill(const struct pod *pod, enum pod_probe_kind kind)
            pod->probes[kind].failures + 1 >= spec->failure_threshold;
 }
 
+/* True if several pods are away, and the others are still a quorum. */
+static bool spares_several(const struct pods *pods)
+{
+    const size_t count = (size_t)__builtin_popcountll(pods->replicas);
+    size_t away = 0;
+    EACH_MEMBER (i, pods->replicas) {
+        const struct member_view *m = pods->all[i].m->view;
+        away += !m->running || m->paused || m->stopping ? 1 : 0;
+    }
+    return away > 1 && count - away >= oracle_quorum(count);
+}
+
 static bool goes_on(struct slow_start *slow)
 {
-    const struct pod *pod = container_of(slow, struct pod, slow_start);
+    struct pod *pod = container_of(slow, struct pod, slow_start);
     const int64_t now_ns = journal_now(pod->t->journal);
     if (is_about_to_kill(pod, POD_PROBE_STARTUP) || is_about_to_kill(pod, POD_PROBE_LIVENESS)) {
         return false;
     }
     if (pod->is_ready) {
-        return now_ns < pod->ready_ns + READY_NS;
+        pod->overlap_ns = spares_several(pod->t->pods) ? now_ns : pod->overlap_ns;
+        return now_ns < MAX(pod->ready_ns, pod->overlap_ns) + READY_NS &&
+               now_ns < slow->since_ns + LOAD_MAX_NS;
     }
     return now_ns < slow->since_ns + FIRST_LOOK_MAX_NS && !pod->post_start.is_busy &&
            !has_failed_since(&pod->probes[POD_PROBE_STARTUP], slow->since_ns) &&

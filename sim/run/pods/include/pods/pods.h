@@ -82,6 +82,7 @@ struct pod {
     size_t exits;               /* of the container by itself, since the back-off began anew */
     bool has_served;            /* in its present container */
     struct slow_start slow_start;
+    int64_t overlap_ns; /* when it last loaded while another pod was away and a quorum was left */
     bool has_aborted_load; /* an etcd of this pod was ended in a slow start; later ones are fast */
     /* How long the last container ran that served, and then exited or failed a probe; 0: none did.
      */

@@ -83,6 +83,7 @@ void output_answer(const struct scenario *s, bool in_doubt, struct buf *out)
 
 void write_remarks(const struct journal *journal, struct buf *out)
 {
+    buf_add_slice(out, difference_of_run(journal).lines);
     ARRAY_EACH (caveat, journal->caveats) {
         if (is_runbook_warning(journal, caveat)) {
             add_line("warning\t", caveat->text, out);

@@ -1,6 +1,7 @@
 /* The output of a run on a terminal, at most 100 columns wide. Equal runs give equal output, except
  * for the last line. */
 #include "impl.h"
+#include "output/coverage.h"
 #include "output/later_commands.h"
 #include "output/left_out.h"
 
@@ -532,12 +533,21 @@ static void print_next_command(const struct journal *journal, struct buf *out)
     buf_add_str(out, "\n");
 }
 
+static void print_coverage(const struct journal *journal, enum verdict verdict, struct buf *out)
+{
+    if (journal->s->runbook && verdict == VERDICT_PASS) {
+        const struct coverage coverage = coverage_of_run(journal, journal->mem);
+        coverage_print(&coverage, out);
+    }
+}
+
 /* Writes the labelled lines that a terminal shows. */
 static void print_notes(struct printing *t, const struct print_options *options,
                         const struct run_outcome *outcome, enum verdict verdict)
 {
     const struct journal *journal = t->journal;
     print_outcome_lines(outcome, member_with_shown_exit(journal), t->out);
+    difference_print_lines(difference_of_run(journal).lines, 0, t->out);
     print_prominent_caveats(t);
     print_epochs(journal, t->out);
     print_concise_figures(journal, t->out);
@@ -556,6 +566,7 @@ static void print_notes(struct printing *t, const struct print_options *options,
     print_futile_steps(t);
     print_reach(t);
     print_omissions(t);
+    print_coverage(journal, verdict, t->out);
 }
 
 /* Writes the lanes and the failure in so many rows. Lanes give way to the evidence. */
@@ -645,6 +656,7 @@ void output_print_with_later_commands(const struct journal *journal,
         print_failed_requests(&t);
         print_caveat_count(&t);
     }
+    difference_print_lines(difference_of_run(journal).lines, 0, out);
     print_prominent_caveats(&t);
     print_not_done(&t);
     print_reach(&t);
@@ -656,6 +668,7 @@ void output_print_with_later_commands(const struct journal *journal,
     const enum page_length whole = options->story ? PAGE_VERBOSE : PAGE_FULL;
     print_failure_page(journal, options->brief ? PAGE_BRIEF : whole, later, out);
     print_accepted(journal, out);
+    print_coverage(journal, sum.verdict, out);
     buf_add_str(out, "outcome: ");
     output_outcome_line(&outcome, strlen("outcome: "), out);
     buf_add_slice(out, options->notes);
@@ -693,11 +706,17 @@ static void json_shares(const struct run_summary *sum, struct json *j)
     json_object_end(j);
 }
 
-static void json_runbook_warnings(const struct journal *journal, struct json *j)
+static void json_runbook(const struct journal *journal, struct json *j)
 {
+    const struct shown_difference difference = difference_of_run(journal);
+    if (journal->s->runbook || difference.lines.len > 0) {
+        difference_json(&difference, j);
+    }
     if (!journal->s->runbook) {
         return;
     }
+    const struct coverage coverage = coverage_of_run(journal, journal->mem);
+    coverage_json(&coverage, j);
     json_key_array(j, "runbook_warnings");
     ARRAY_EACH (caveat, journal->caveats) {
         if (is_runbook_warning(journal, caveat)) {
@@ -797,7 +816,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_holdings(journal, &j);
     json_shares(&sum, &j);
     json_caveats(journal, &j);
-    json_runbook_warnings(journal, &j);
+    json_runbook(journal, &j);
     left_out_json(journal->options.apps.member.left_out, &j);
     json_chart_warnings(journal, &j);
     json_refusals(journal, &j);

@@ -58,7 +58,7 @@ size_t member_with_id(const struct journal *journal, const member_id_t *ids, mem
     return SIZE_MAX;
 }
 
-const char *names_of(struct journal *journal, uint64_t members)
+const char *names_of(const struct journal *journal, uint64_t members)
 {
     struct buf names = {.mem = journal->mem};
     format_members(journal, members, &names);
@@ -70,7 +70,7 @@ const char *host_noun(const struct journal *journal)
     return members_are_pods(&journal->options.apps.member) ? "pod" : "machine";
 }
 
-const char *printable(struct journal *journal, const char *text)
+const char *printable(const struct journal *journal, const char *text)
 {
     struct buf shown = {.mem = journal->mem};
     text_printable(&shown, slice_str(text));

@@ -38,11 +38,11 @@ void cause_blame(struct journal *journal, enum rule_name rule, struct cause caus
 /* Returns the index of the member that has this ID among `ids`; SIZE_MAX: no machine has it. */
 size_t member_with_id(const struct journal *journal, const member_id_t *ids, member_id_t id);
 /* Returns the names of a set of members, such as "n1, n3". */
-const char *names_of(struct journal *journal, uint64_t members);
+const char *names_of(const struct journal *journal, uint64_t members);
 /* Returns what a member runs on: "machine" or "pod". */
 const char *host_noun(const struct journal *journal);
 /* Returns a text that the runbook has chosen, such as a path, without control characters. */
-const char *printable(struct journal *journal, const char *text);
+const char *printable(const struct journal *journal, const char *text);
 /* True if the last attempt has exited with 0. */
 bool reports_success(const struct journal *journal);
 /* Adds a warning to the run, and to its cell of the table. */
@@ -69,6 +69,9 @@ const char *left_file_name(struct journal *journal, const struct left_file *file
 
 /* restores.c: true if a restore of the whole cluster has ended the outage between these times. */
 bool restore_ends_outage(const struct facts *facts, int64_t from_ns, int64_t to_ns);
+
+/* partial_changes.c: only warns. */
+void check_partial_changes(struct journal *journal);
 
 /* trial.c */
 /* Breaks the rule because of trial.put_error. */

@@ -4,18 +4,6 @@
 
 #define TAIL_LINES 5
 
-/* Adds the members that the runbook has removed, and has not added again. */
-static void add_removed(struct journal *journal, struct remains *remains)
-{
-    for (size_t i = 0; i < journal->member_count; i++) {
-        if (!survey_lists(&journal->survey, i) && (remains->members & bit(i)) == 0 &&
-            cause_before(journal, KIND(CHANGE_REMOVE), i, INT64_MAX).change != NULL) {
-            remains_add(remains,
-                        text_printf(journal->mem, "%s is removed", journal->members[i].spec->name));
-        }
-    }
-}
-
 /* Adds the number of voters, unless it is the one that the runbook leaves without faults. */
 static void add_voter_count(struct journal *journal, struct remains *remains)
 {
@@ -148,17 +136,6 @@ static bool check_serves(struct journal *journal)
     return false;
 }
 
-/* True if the runbook has tried to add a member, and has added none. */
-static bool failed_to_add(const struct journal *journal)
-{
-    bool has_tried = false;
-    ARRAY_EACH (request, runbook_process(journal)->requests.list) {
-        has_tried |= request->method == METHOD_MEMBER_ADD;
-    }
-    const unsigned adds = KIND(CHANGE_ADD_VOTER) | KIND(CHANGE_ADD_LEARNER);
-    return has_tried && cause_before(journal, adds, SIZE_MAX, INT64_MAX).change == NULL;
-}
-
 /* Returns the members for EXEMPTION_DOWN_BEFORE. */
 static uint64_t down_before(const struct journal *journal)
 {
@@ -183,10 +160,6 @@ static void check_success(struct journal *journal)
         return;
     }
     rule_held(journal, RULE_RUNBOOK_COMPLETE);
-    if (failed_to_add(journal)) {
-        remains_add(&remains, "each `member add` was refused");
-        add_removed(journal, &remains);
-    }
     if (remains.words.len > 0) {
         warn_of(journal, text_printf(journal->mem, "the runbook reports success, but %s",
                                      buf_cstr(&remains.words)));
@@ -205,7 +178,6 @@ static void warn_of_error(struct journal *journal, int exit_code)
     const struct runbook_record *record = journal->runbook;
     struct remains remains = remains_of_absent(journal, 0);
     remains_add_flaws(journal, &remains);
-    add_removed(journal, &remains);
     add_voter_count(journal, &remains);
     if (remains.words.len == 0) {
         remains_add(&remains,
@@ -302,6 +274,7 @@ void check_runbook_outcome(const struct facts *facts)
         }
         return;
     }
+    check_partial_changes(journal);
     const bool is_sound = check_one_cluster(journal) && check_serves(journal);
     if (!has_ended || !check_succeeds(journal, last) || !is_sound) {
         return;

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "campaign/added_flags.h"
 #include "campaign/baseline.h"
+#include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
 #include "output/left_out.h"
@@ -392,6 +393,7 @@ void campaign_tell_failures(const struct campaign *c, struct buf *out)
     tell_failures(c, out);
     buf_add_str(out, "\n");
     cases_tell(c, out);
+    cluster_differences_tell(c, out);
     left_out_print(c->options.apps.member.left_out, "warning: ", out);
     holdings_tell(c, out);
     stalls_tell(c, out);

@@ -105,6 +105,7 @@ struct run_result {
     uint64_t *hits;
     char *goals;            /* as goals_pack writes them; NULL: unknown */
     char *holdings;         /* likewise for holdings_pack */
+    char *difference;       /* likewise for difference_pack */
     char *misses;           /* likewise for misses_pack */
     bool has_missed;        /* see run_has_missed */
     char *last_lines;       /* see stopped_commands_pack */
@@ -172,6 +173,11 @@ struct part {
     uint64_t steps_fired; /* bit i is set if some run reached step i */
     struct not_done_sums not_done;
     struct miss_sums misses;
+    struct {
+        char *packed; /* NULL: no run has one */
+        uint64_t seed;
+        bool varies;           /* other seeds have changed other things */
+    } difference;              /* see cluster_differences.h */
     uint64_t reaches[REACHES]; /* runs with each result */
     uint64_t not_reached;      /* in a table: runs whose failpoint was not reached in its time */
 };

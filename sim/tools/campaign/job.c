@@ -15,6 +15,7 @@
 #include "figures/all_serve.h"
 #include "holdings.h"
 #include "journal/journal.h"
+#include "output/difference.h"
 #include "output/listed_origin.h"
 #include "rules/table.h"
 #include "runner/failpoints.h"
@@ -234,6 +235,9 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     holdings_pack(run_journal(run), &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
+    difference_pack(run_journal(run), &reason);
+    add_text(out, buf_cstr(&reason));
+    buf_clear(&reason);
     misses_pack(c, job->part, run, &reason);
     add_text(out, buf_cstr(&reason));
     buf_add_u8(out, run_has_missed(c, job->part, run));
@@ -369,6 +373,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     set_texts(out);
     out->goals = take_text(mem, &r);
     out->holdings = take_text(mem, &r);
+    out->difference = take_text(mem, &r);
     out->misses = take_text(mem, &r);
     out->has_missed = read_u8(&r) != 0;
     out->last_lines = take_text(mem, &r);
@@ -510,6 +515,7 @@ void result_drop(struct mem *mem, struct run_result *o)
     mem_free(mem, o->hits);
     mem_free(mem, o->goals);
     mem_free(mem, o->holdings);
+    mem_free(mem, o->difference);
     mem_free(mem, o->misses);
     mem_free(mem, o->last_lines);
     mem_free(mem, o->cases.ptr);

@@ -1,6 +1,7 @@
 /* Writes the summary of a campaign as JSON. */
 #include "base/each.h"
 #include "campaign/added_flags.h"
+#include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
 #include "journal/client_damage.h"
@@ -172,6 +173,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
     goals_json(c, &j);
     left_out_json(c->options.apps.member.left_out, &j);
     holdings_json(c, &j);
+    cluster_differences_json(c, &j);
     functions_json(c, &j);
     if (c->baseline != NULL) {
         baseline_json(c, &j);

@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "campaign/added_flags.h"
+#include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
 #include "output/left_out.h"
@@ -525,6 +526,7 @@ void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
     failures_tell(c, verbose, out);
     cases_tell(c, out);
     buf_add_str(out, "\n");
+    cluster_differences_tell(c, out);
     left_out_print(c->options.apps.member.left_out, "warning: ", out);
     holdings_tell(c, out);
     stalls_tell(c, out);

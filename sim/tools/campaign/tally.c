@@ -1,5 +1,6 @@
 #include "base/macros.h"
 #include "base/text.h"
+#include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
 
@@ -288,6 +289,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o)
     situations_add(c, &sum->situations);
     goals_add(c, number_part(c, number), o);
     holdings_add(c, number_seed(c, number), o->holdings);
+    cluster_differences_add(c, number, o->difference);
     functions_add(c, o->functions);
     rule_sums_add(&c->rules, &sum->tally);
     c->settles[sum->settle]++;

@@ -66,6 +66,7 @@ static void add_case(struct runbook_table *table, const struct journal *journal,
         .text = "",
         .culprit = "",
         .down = "",
+        .versions = "",
         .exit_code = -1,
         .outage_ns = NOT_MEASURED};
 }
@@ -207,6 +208,7 @@ struct runbook_table *table_new(struct mem *mem, const struct table_options *opt
         add_row(table, journal, command);
     }
     add_first_case(table, run);
+    table->coverage = coverage_of_run(journal, mem);
     if (options->columns != 0 && is_whole(table->cases.items[0].own_verdict)) {
         add_fault_cases(table, run);
     } else if (options->columns != 0) {

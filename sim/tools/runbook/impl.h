@@ -4,6 +4,8 @@
 
 #include "base/each.h"
 #include "journal/journal.h"
+#include "output/coverage.h"
+#include "output/difference.h"
 #include "runbook/table.h"
 
 #define CASE_WITHOUT_FAULTS "none"
@@ -29,11 +31,6 @@ enum case_rating {
     RATINGS
 };
 
-struct member_version {
-    const char *member;
-    const char *version; /* such as "3.5.30" */
-};
-
 struct table_case {
     const char *name;
     size_t command;           /* its row, from 1; 0: before the runbook begins */
@@ -56,7 +53,8 @@ struct table_case {
     int exit_code;         /* of the last attempt; -1: it has not exited */
     int64_t outage_ns;     /* the longest one of writes, or NOT_MEASURED */
     bool stays_down;       /* the cluster took no writes at the end of the timeline */
-    ARRAY(struct member_version) versions; /* of the members that run at the end */
+    const char *versions;  /* a line "MEMBER VERSION" for each member that runs at the end */
+    struct shown_difference difference;
     uint64_t trace_hash;
     bool is_forked;
 };
@@ -82,6 +80,7 @@ struct runbook_table {
     ARRAY(struct table_case) cases; /* the one without faults, and then the others by their rows */
     ARRAY(struct table_bug) bugs;
     struct added_flags added_flags;
+    struct coverage coverage; /* of the case without faults */
     ARRAY(struct table_remark) remarks;
     uint64_t voters; /* that the runbook leaves without faults; 0: it has failed */
     bool is_backup;  /* without faults, it does nothing but leave a backup */
@@ -129,12 +128,12 @@ extern const char *const cell_words[RATINGS];
 void table_write_grid(const struct runbook_table *table, struct buf *out);
 void table_write_indented(const char *text, size_t indent, struct buf *out);
 
-/* versions.c */
-/* The second reads what the first has appended to the description of a run. */
-void versions_describe(const struct journal *journal, struct buf *out);
-void case_take_versions(struct runbook_table *table, struct table_case *c, struct slice *rest);
-/* Returns a text such as "etcd 3.5.30 on n1, n2; 3.4.23 on n3". */
-const char *case_versions(const struct runbook_table *table, const struct table_case *c);
+/* differences.c */
+/* True for the first case with a fault that has changed other things than all before it. */
+bool case_has_other_difference(const struct runbook_table *table, const struct table_case *c);
+/* Returns the names of the cases that have changed the same things as this one. */
+const char *table_cases_with_difference(const struct runbook_table *table,
+                                        const struct table_case *first);
 
 /* results.c */
 void case_take_result(struct runbook_table *table, struct table_case *c,
@@ -146,6 +145,8 @@ void case_write_outage(const struct table_case *c, struct buf *out);
 bool cases_are_alike(const struct table_case *a, const struct table_case *b);
 /* True if it has a failure or a warning, and no earlier case is like it. */
 bool case_is_first_of_kind(const struct runbook_table *table, const struct table_case *c);
+/* Returns what a pass of all cases covers. */
+struct coverage table_coverage(const struct runbook_table *table);
 bool case_has_bug(const struct table_case *c, size_t bug);
 
 #endif

@@ -1,6 +1,7 @@
 /* The table as one JSON object. */
 #include "base/json.h"
 #include "base/fmt.h"
+#include "base/text.h"
 #include "impl.h"
 #include "output/output.h"
 
@@ -70,10 +71,12 @@ static void add_case(const struct runbook_table *table, const struct table_case 
     json_array_end(j);
     json_key(j, "versions");
     json_object(j);
-    ARRAY_EACH (one, c->versions) {
-        json_key_cstr(j, one->member, one->version);
+    for (struct slice rest = slice_str(c->versions); rest.len > 0;) {
+        json_key(j, text_copy_slice(table->mem, slice_cut(&rest, ' ')));
+        json_str(j, slice_cut(&rest, '\n'));
     }
     json_object_end(j);
+    difference_json(&c->difference, j);
     add_number(j, "exit_code", c->exit_code);
     add_text(j, "error", c->error);
     json_key_array(j, "members_down");
@@ -102,6 +105,7 @@ void table_json(const struct runbook_table *table, struct buf *out)
     json_key_cstr(&j, "scenario", table->options.path);
     json_key_cstr(&j, "verdict", verdict_name(table_verdict(table)));
     add_text(&j, "not_tested", table->gap);
+    coverage_json(&table->coverage, &j);
     json_key_array(&j, "commands");
     for (size_t i = 0; i < table->rows.count; i++) {
         const struct table_row *row = &table->rows.items[i];

@@ -135,6 +135,57 @@ static void write_remarks(const struct runbook_table *table, bool are_warnings, 
     }
 }
 
+static void write_lines(struct slice lines, struct buf *out)
+{
+    buf_add_str(out, "<dl>\n");
+    while (lines.len > 0) {
+        struct slice line = slice_cut(&lines, '\n');
+        buf_add_str(out, "<dt>");
+        xml_escape(out, slice_cut(&line, '\t'));
+        buf_add_str(out, "</dt><dd>");
+        xml_escape(out, line);
+        buf_add_str(out, "</dd>\n");
+    }
+    buf_add_str(out, "</dl>\n");
+}
+
+static void write_difference(const struct runbook_table *table, struct buf *out)
+{
+    if (table->cases.items[0].difference.lines.len > 0) {
+        buf_add_str(out, "<h2>Before and after, without faults</h2>\n");
+        write_lines(table->cases.items[0].difference.lines, out);
+    }
+}
+
+static void write_coverage(const struct runbook_table *table, struct buf *out)
+{
+    const struct coverage coverage = table_coverage(table);
+    struct buf text = {.mem = table->mem};
+    coverage_write(&coverage, &text);
+    say(out, "<h2>What the pass covers</h2>\n<p>", buf_cstr(&text));
+    buf_add_str(out, "</p>\n");
+    if (coverage.options != NULL) {
+        say(out, "<pre>", coverage.options);
+        say(out, "\n", coverage.yaml);
+        buf_add_str(out, "</pre>\n");
+    }
+}
+
+static void write_other_differences(const struct runbook_table *table, struct buf *out)
+{
+    const char *heading = "<h2>Cases that end otherwise</h2>\n";
+    ARRAY_EACH (c, table->cases) {
+        if (case_has_other_difference(table, c)) {
+            buf_add_str(out, heading);
+            say(out, "<p style=\"margin-top:16px\"><strong>",
+                table_cases_with_difference(table, c));
+            buf_add_str(out, "</strong></p>\n");
+            write_lines(difference_brief_lines(&c->difference), out);
+            heading = "";
+        }
+    }
+}
+
 static void write_case(const struct runbook_table *table, const struct table_case *c,
                        struct buf *out)
 {
@@ -174,9 +225,12 @@ void table_page(const struct runbook_table *table, struct buf *out)
     table_write_totals(table, out);
     buf_add_str(out, "</p>\n<p>Without faults: ");
     write_link(&table->cases.items[0], out);
-    say(out, "; at the end, ", case_versions(table, &table->cases.items[0]));
     say(out, "</p>\n<p>", table->gap != NULL ? table->gap : "");
     buf_add_str(out, "</p>\n");
+    write_difference(table, out);
+    if (verdict == VERDICT_PASS) {
+        write_coverage(table, out);
+    }
     if (table->rows.count > 0) {
         write_grid(table, out);
     }
@@ -191,6 +245,7 @@ void table_page(const struct runbook_table *table, struct buf *out)
     for (size_t i = 0; i < table->bugs.count; i++) {
         write_bug(table, i, out);
     }
+    write_other_differences(table, out);
     write_remarks(table, true, out);
     write_remarks(table, false, out);
     buf_add_str(out, "<h2>Cases</h2>\n<div class=\"wide\"><table>\n<tr><th>case</th><th>result and "

@@ -4,9 +4,10 @@
 #include "impl.h"
 #include "output/output.h"
 
-#define LABEL_COLUMNS 11
-#define REASON_LINES  12
-#define REASON_INDENT 4
+#define LABEL_COLUMNS     11
+#define REASON_LINES      12
+#define REASON_INDENT     4
+#define DIFFERENCES_SHOWN 6
 
 static void add_reason(const struct runbook_table *table, const char *reason, struct buf *out)
 {
@@ -104,7 +105,24 @@ static void add_first_case(const struct table_case *c, struct buf *out)
     buf_add_str(out, c->bugs.count > 0 ? "; etcd shows a known bug\n" : "\n");
 }
 
-void table_write_findings(const struct runbook_table *table, struct buf *out)
+static void add_other_differences(const struct runbook_table *table, struct buf *out)
+{
+    size_t count = 0;
+    ARRAY_EACH (c, table->cases) {
+        if (case_has_other_difference(table, c) && count++ < DIFFERENCES_SHOWN) {
+            buf_printf(out, "%s%-*s", count == 1 ? "\n" : "", LABEL_COLUMNS, "otherwise");
+            text_wrap(out, text_printf(table->mem, "in %s:", table_cases_with_difference(table, c)),
+                      LABEL_COLUMNS, TABLE_COLUMNS - LABEL_COLUMNS);
+            difference_print_lines(difference_brief_lines(&c->difference), REASON_INDENT, out);
+        }
+    }
+    if (count > DIFFERENCES_SHOWN) {
+        buf_printf(out, "%-*sin %zu more ways, which the runbook's page and --json show\n",
+                   LABEL_COLUMNS, "otherwise", count - DIFFERENCES_SHOWN);
+    }
+}
+
+static void add_findings(const struct runbook_table *table, struct buf *out)
 {
     for (enum case_rating rating = RATINGS; rating-- > 0;) {
         ARRAY_EACH (c, table->cases) {
@@ -124,6 +142,32 @@ void table_write_findings(const struct runbook_table *table, struct buf *out)
     }
 }
 
+static void add_coverage(const struct runbook_table *table, struct buf *out)
+{
+    if (table_verdict(table) == VERDICT_PASS) {
+        const struct coverage coverage = table_coverage(table);
+        coverage_print(&coverage, out);
+    }
+}
+
+void table_write_digest(const struct runbook_table *table, struct buf *out)
+{
+    const struct table_case *first = &table->cases.items[0];
+    difference_print_lines(first->difference.lines, 0, out);
+    if (table_verdict(table) != VERDICT_PASS) {
+        add_findings(table, out);
+        return;
+    }
+    ARRAY_EACH (index, first->remarks) {
+        if (table->remarks.items[*index].is_warning) {
+            buf_printf(out, "%-*s", LABEL_COLUMNS, "warning");
+            text_wrap(out, table->remarks.items[*index].text, LABEL_COLUMNS,
+                      TABLE_COLUMNS - LABEL_COLUMNS);
+        }
+    }
+    add_coverage(table, out);
+}
+
 void table_text(const struct runbook_table *table, const char *page, struct buf *out)
 {
     buf_printf(out, "%-*s%s\n", LABEL_COLUMNS, "runbook", table->title);
@@ -131,11 +175,11 @@ void table_text(const struct runbook_table *table, const char *page, struct buf 
                output_server(table->options.target), (unsigned long long)table->options.seed);
     added_flags_write(&table->added_flags, out);
     add_first_case(&table->cases.items[0], out);
-    buf_printf(out, "%-*s", LABEL_COLUMNS, "at the end");
-    text_wrap(out, case_versions(table, &table->cases.items[0]), LABEL_COLUMNS,
-              TABLE_COLUMNS - LABEL_COLUMNS);
+    difference_print_lines(table->cases.items[0].difference.lines, 0, out);
     table_write_grid(table, out);
-    table_write_findings(table, out);
+    add_other_differences(table, out);
+    add_findings(table, out);
+    add_coverage(table, out);
     if (table_fault_cases(table) > 0) {
         buf_printf(out, "%-*sany case by its column and row, as in\n%*s", LABEL_COLUMNS, "replay",
                    LABEL_COLUMNS, "");

@@ -5,6 +5,7 @@
 #include "impl.h"
 #include "journal/known.h"
 #include "journal/runbook.h"
+#include "journal/servers.h"
 #include "rules/table.h"
 #include "runner/moments.h"
 
@@ -13,7 +14,8 @@ const char *const rating_names[RATINGS] = {
     [RATING_NOT_RUN] = "not run", [RATING_UNDECIDED] = "undecided", [RATING_FAILED] = "failed"};
 
 /* The exit code plus 1; whether the run has lasted until its result could be checked; and then the
- * command at fault with its NUL, the versions, the explanation and the remarks. */
+ * command at fault, the versions and the difference, each with its NUL, the explanation and the
+ * remarks. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
     const struct runbook_record *record = run_journal(run)->runbook;
@@ -27,7 +29,16 @@ void table_describe_run(const struct run *run, struct buf *out)
                                                &record->commands.items[record->culprit - 1]));
     }
     buf_add_u8(out, '\0');
-    versions_describe(run_journal(run), out);
+    for (size_t i = 0; i < run_journal(run)->member_count; i++) {
+        const char *version = journal_final_version(run_journal(run), i);
+        if (version != NULL) {
+            buf_printf(out, "%s %s\n", run_journal(run)->members[i].spec->name,
+                       version + strlen("etcd "));
+        }
+    }
+    buf_add_u8(out, '\0');
+    difference_pack(run_journal(run), out);
+    buf_add_u8(out, '\0');
     explanation_write(run_journal(run), out);
     remarks_describe(run_journal(run), out);
 }
@@ -156,7 +167,9 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     const bool is_checked = read_u8(&r) != 0;
     struct slice rest = read_bytes(&r, r.len);
     c->culprit = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
-    case_take_versions(table, c, &rest);
+    c->versions = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
+    c->difference =
+        difference_unpack(slice_str(text_copy_slice(table->mem, slice_cut(&rest, '\0'))));
     case_take_explanation(table, c, &rest);
     case_take_remarks(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
@@ -247,6 +260,18 @@ enum verdict table_verdict(const struct runbook_table *table)
         worst = verdict > worst ? verdict : worst;
     }
     return worst;
+}
+
+struct coverage table_coverage(const struct runbook_table *table)
+{
+    struct coverage coverage = table->coverage;
+    coverage.cases = table->cases.count;
+    coverage.successes = 0;
+    ARRAY_EACH (c, table->cases) {
+        coverage.successes += c->exit_code == 0;
+        coverage.accepts_failures |= c->rating == RATING_KNOWN || c->bugs.count > 0;
+    }
+    return coverage;
 }
 
 void case_write_outage(const struct table_case *c, struct buf *out)

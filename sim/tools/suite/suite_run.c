@@ -164,8 +164,8 @@ static bool run_runbook(struct suite *suite, struct suite_test *test, struct tur
     suite->has_output_error |= !c->is_stored || c->page == NULL;
     if (suite->verbose) {
         table_text(c->table, NULL, &test->details);
-    } else if (test->verdict != VERDICT_PASS) {
-        table_write_findings(c->table, &test->details);
+    } else {
+        table_write_digest(c->table, &test->details);
     }
     buf_add_slice(&test->details, buf_slice(&c->stopped));
     table_json(c->table, &test->json);

@@ -14,6 +14,6 @@ struct effect_line {
 
 /* Returns an effect with which the same run passes the check of its effect. The runbook has to have
  * exited with 0. */
-struct effect_line effect_line_of(struct journal *journal);
+struct effect_line effect_line_of(const struct journal *journal);
 
 #endif

@@ -63,8 +63,9 @@ enum verdict table_verdict(const struct runbook_table *table);
 /* Appends the table for a terminal of 100 columns; only commands to copy are wider. `page` is the
  * path of the report, or NULL. */
 void table_text(const struct runbook_table *table, const char *page, struct buf *out);
-/* Appends only its failures, warnings and known bugs. */
-void table_write_findings(const struct runbook_table *table, struct buf *out);
+/* Appends the difference without faults. After a pass, the warnings of that case follow, and what
+ * the pass covers; otherwise all failures, warnings and known bugs. */
+void table_write_digest(const struct runbook_table *table, struct buf *out);
 /* Appends "17 cases: 12 ok, 2 with a warning, 3 failed". */
 void table_write_totals(const struct runbook_table *table, struct buf *out);
 void table_json(const struct runbook_table *table, struct buf *out);

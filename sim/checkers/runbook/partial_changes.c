@@ -1,0 +1,140 @@
+/* Warns of changes that have reached only some members, and of settings that have reached none. */
+#include "base/text.h"
+#include "impl.h"
+#include "journal/difference.h"
+#include "journal/member_sets.h"
+
+static bool same_value(const struct state_fact *a, const struct state_fact *b)
+{
+    return a != NULL && b != NULL && a->value != NULL && b->value != NULL &&
+           strcmp(a->value, b->value) == 0;
+}
+
+/* Returns the members that lack a change of others, given as all entries of one fact. Each member
+ * has its own certificate. A version or setting counts only if those members had the same before,
+ * and have another one now. */
+static uint64_t left_behind(const struct cluster_states *states, const struct state_change *change,
+                            uint64_t changed)
+{
+    const size_t one = (size_t)__builtin_ctzll(change->members);
+    const struct state_fact *old = state_find(&states->before, change->topic, change->name, one);
+    uint64_t behind = 0;
+    EACH_MEMBER (i, states->before.members & states->after.members & ~changed) {
+        const struct state_fact *now = state_find(&states->after, change->topic, change->name, i);
+        const struct state_fact *own = state_find(&states->before, change->topic, change->name, i);
+        if (same_value(now, change->topic == TOPIC_CERTIFICATES ? own : old)) {
+            behind |= bit(i);
+        }
+    }
+    return behind;
+}
+
+static bool is_spread_fact(const struct state_change *change)
+{
+    return change->side_effect == SIDE_NONE && change->members != 0 &&
+           (change->topic == TOPIC_VERSIONS || change->topic == TOPIC_SETTINGS ||
+            change->topic == TOPIC_CERTIFICATES);
+}
+
+/* The facts that have changed on the same members, and not on the same others. */
+struct partial_change {
+    uint64_t changed;
+    uint64_t behind;
+    size_t count;
+    struct buf facts;
+};
+
+static const char *fact_words(struct journal *journal, const struct state_change *change)
+{
+    if (change->topic == TOPIC_CERTIFICATES) {
+        return text_printf(journal->mem, "%s certificate", change->name);
+    }
+    return change->name;
+}
+
+static void warn_of_partial_changes(struct journal *journal, const struct cluster_states *states)
+{
+    const struct difference difference = difference_of(journal, &states->before, &states->after);
+    const struct state_change *end = difference.changes.items + difference.changes.count;
+    ARRAY(struct partial_change) partials = {0};
+    for (const struct state_change *first = difference.changes.items, *next; first < end;
+         first = next) {
+        uint64_t changed = 0;
+        uint64_t behind = 0;
+        for (next = first;
+             next < end && next->topic == first->topic && strcmp(next->name, first->name) == 0;
+             next++) {
+            changed |= is_spread_fact(next) ? next->members : 0;
+        }
+        for (const struct state_change *change = first; change < next; change++) {
+            behind |= is_spread_fact(change) ? left_behind(states, change, changed) : 0;
+        }
+        if (behind == 0) {
+            continue;
+        }
+        size_t i = 0;
+        while (i < partials.count &&
+               (partials.items[i].changed != changed || partials.items[i].behind != behind)) {
+            i++;
+        }
+        if (i == partials.count) {
+            *PUSH(journal, partials) =
+                (struct partial_change){changed, behind, .facts.mem = journal->mem};
+        }
+        struct partial_change *partial = &partials.items[i];
+        buf_printf(&partial->facts, "%s%s", text_comma(partial->count++),
+                   fact_words(journal, first));
+    }
+    for (size_t i = 0; i < partials.count; i++) {
+        struct partial_change *partial = &partials.items[i];
+        warn_of(journal,
+                text_printf(journal->mem, "a change has reached %s, but not %s: %s",
+                            names_of(journal, partial->changed), names_of(journal, partial->behind),
+                            buf_cstr(&partial->facts)));
+    }
+}
+
+/* Unknown variables, and settings that only a reboot loads, have warnings of their own. */
+static bool is_in_vain(struct journal *journal, const struct cluster_states *states,
+                       const struct ignored_setting *setting)
+{
+    ARRAY_EACH (old, states->before.ignored) {
+        if (old->member == setting->member && strcmp(old->given, setting->given) == 0 &&
+            strcmp(old->value, setting->value) == 0) {
+            return false;
+        }
+    }
+    if (setting->reason != IGNORED_FOR_CONFIG_FILE || setting->name == NULL) {
+        return setting->reason == IGNORED_UNKNOWN_KEY;
+    }
+    const struct state_fact *fact =
+        state_find(&states->after, TOPIC_SETTINGS, setting->name, setting->member);
+    return fact != NULL &&
+           strcmp(fact->value, state_normal_setting(journal->mem, &states->after, setting->member,
+                                                    setting->name, setting->value)) != 0;
+}
+
+static void warn_of_ignored_settings(struct journal *journal, const struct cluster_states *states)
+{
+    ARRAY_EACH (setting, states->after.ignored) {
+        uint64_t members = 0;
+        ARRAY_EACH (other, states->after.ignored) {
+            if (strcmp(other->why, setting->why) == 0 && is_in_vain(journal, states, other)) {
+                members |= bit(other->member);
+            }
+        }
+        if (members != 0 && setting->member == (size_t)__builtin_ctzll(members)) {
+            warn_of(journal, text_printf(journal->mem, "on %s, %s", names_of(journal, members),
+                                         setting->why));
+        }
+    }
+}
+
+void check_partial_changes(struct journal *journal)
+{
+    const struct cluster_states *states = journal->runbook->states;
+    if (states != NULL && states->before.is_taken && states->after.is_taken) {
+        warn_of_partial_changes(journal, states);
+        warn_of_ignored_settings(journal, states);
+    }
+}

@@ -14,11 +14,12 @@
 
 #define DIGITS "0123456789"
 
-const char *const certificate_kind_names[CERTIFICATE_KINDS] = {[CERTIFICATE_CLIENT] = "client",
-                                                               [CERTIFICATE_PEER] = "peer",
-                                                               [CERTIFICATE_CLIENT_CA] =
-                                                                   "client-ca",
-                                                               [CERTIFICATE_PEER_CA] = "peer-ca"};
+const char *const certificate_kind_names[CERTIFICATE_KINDS] = {
+    [CERTIFICATE_CLIENT] = "client",
+    [CERTIFICATE_PEER] = "peer",
+    [CERTIFICATE_PEER_CLIENT] = "peer-client",
+    [CERTIFICATE_CLIENT_CA] = "client-ca",
+    [CERTIFICATE_PEER_CA] = "peer-ca"};
 
 struct reading {
     struct runbook_effect *effect;
@@ -130,11 +131,13 @@ static const char *read_certificate(struct reading *r, const char *word)
         }
     }
     if (strcmp(word, "renewed") == 0) {
-        r->effect->certificates_in_use |= 1U << CERTIFICATE_CLIENT | 1U << CERTIFICATE_PEER;
+        r->effect->certificates_in_use |=
+            1U << CERTIFICATE_CLIENT | 1U << CERTIFICATE_PEER | 1U << CERTIFICATE_PEER_CLIENT;
     } else if (strcmp(word, "ca") == 0) {
         r->effect->certificates_in_use |= 1U << CERTIFICATE_CLIENT_CA | 1U << CERTIFICATE_PEER_CA;
     } else {
-        return refuse(r, "renewed, or a list of client, peer, ca, client-ca and peer-ca", word);
+        return refuse(
+            r, "renewed, ca, or a list of client, peer, peer-client, client-ca and peer-ca", word);
     }
     return NULL;
 }
@@ -200,6 +203,50 @@ static const char *read_urls(struct reading *r, const char *value)
                           : refuse(r, "URLs, such as https://*:2380", value);
 }
 
+/* etcd takes sizes in bytes and two times in milliseconds. Converts a value with a unit. */
+static const char *without_unit(struct mem *mem, const char *name, const char *value)
+{
+    uint64_t bytes = 0;
+    int64_t ns = 0;
+    if (text_ends_with(name, "-bytes") && text_ends_with(value, "B") &&
+        scenario_size_read(value, strlen(value), &bytes)) {
+        return text_printf(mem, "%llu", (unsigned long long)bytes);
+    }
+    if ((strcmp(name, "election-timeout") == 0 || strcmp(name, "heartbeat-interval") == 0) &&
+        duration_parse(slice_str(value), &ns) == 0 && ns % MS_NS == 0) {
+        return text_printf(mem, "%lld", (long long)(ns / MS_NS));
+    }
+    return value;
+}
+
+static const char *read_setting(struct reading *r, const char *name, const char *given)
+{
+    const char *value = without_unit(r->mem, name, given);
+    if (etcd_setting_is_for_one_start(name)) {
+        return text_printf(r->mem,
+                           "etcd reads `%s` only when it creates or joins a cluster, so it is not "
+                           "in force afterwards; name the members with `add`, `remove` or `voters`",
+                           r->name);
+    }
+    if (strpbrk(value, "*\\") == NULL && etcd_setting_normal(r->mem, name, value) == NULL) {
+        return text_printf(r->mem, "etcd refuses \"%s\" for `%s`; `etcd --help` has its form",
+                           given, r->name);
+    }
+    /* A gate that has been a flag is a setting of its own. */
+    for (struct slice rest = slice_str(strcmp(name, "feature-gates") == 0 ? value : "");
+         rest.len > 0;) {
+        const char *state = NULL;
+        const struct etcd_setting *gate =
+            etcd_setting_of_gate(r->mem, text_copy_slice(r->mem, slice_cut(&rest, ',')), &state);
+        const char *mistake =
+            gate != NULL ? add_setting(r, (struct effect_setting){gate->name, state, false}) : NULL;
+        if (mistake != NULL) {
+            return mistake;
+        }
+    }
+    return add_setting(r, (struct effect_setting){name, value, false});
+}
+
 /* Names -----------------------------------------------------------------------------------------*/
 
 static const struct effect_name {
@@ -225,7 +272,9 @@ static const struct effect_name *find_name(struct slice name)
 
 bool runbook_effect_has_name(struct slice name)
 {
-    return find_name(name) != NULL;
+    char flag[128] = "";
+    memcpy(flag, name.ptr, MIN(name.len, sizeof(flag) - 1));
+    return find_name(name) != NULL || etcd_setting_name(flag) != NULL;
 }
 
 static const char *refuse_name(const struct reading *r)
@@ -235,6 +284,7 @@ static const char *refuse_name(const struct reading *r)
         own[i] = names[i].name;
     }
     const char *guess = diagnostic_suggest(r->name, own, COUNT(own));
+    guess = guess != NULL ? guess : etcd_setting_nearest(flag_usual_name(r->name, r->mem));
     if (guess != NULL) {
         return text_printf(r->mem, "an effect has no name \"%s\"; did you mean `%s`?", r->name,
                            guess);
@@ -262,13 +312,17 @@ static const char *read_text(struct reading *r, const char *text)
     }
     r->name = mem_strdup(r->mem, text, len);
     const struct effect_name *row = find_name(slice_str(r->name));
-    if (row == NULL) {
+    const char *setting = etcd_setting_name(flag_usual_name(r->name, r->mem));
+    if (row == NULL && setting == NULL) {
         return refuse_name(r);
     }
     if (text[len] == '\0' && strcmp(text, EFFECT_NO_CHANGE) != 0) {
         return text_printf(r->mem, "`%s` needs a value, as in %s=VALUE", text, text);
     }
     const char *value = text[len] != '\0' ? text + len + 1 : "true";
+    if (row == NULL) {
+        return read_setting(r, setting, value);
+    }
     return row->is_list ? read_list(r, row, value) : row->read(r, value);
 }
 

@@ -2,11 +2,9 @@
 #include "scenario/runbook_effect.h"
 #include "schema.h"
 
-#include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "scenario/etcd_settings.h"
-#include "server/flags.h"
 
 #define FORM "write `effect: {NAME: VALUE}`, as in {remove: n3, add: n4}, or `effect: none`"
 
@@ -117,9 +115,23 @@ void runbook_effect_schema(struct json *j)
         {"peer-urls", NULL, "texts", "Peer URLs of each member in the member list"},
         {"client-urls", NULL, "texts", "Client URLs of each member in the member list"},
         {"certificates", NULL, "texts",
-         "Each member has new ones: renewed, or client, peer, ca, client-ca and peer-ca"},
+         "Each member has new ones: renewed, ca, or single kinds such as client and peer"},
         {"backup", NULL, "texts", "A fresh backup is left: true, PATH or HOST:PATH"},
         {"keys", NULL, "texts", "Keys with these prefixes may change"},
         {"revision", NULL, "=any", "The revision may go back"}};
-    SCHEMA_TABLE(j, "effect", "", own);
+    ARRAY(struct key_rule) flags = {0};
+    const struct etcd_setting *setting;
+    for (size_t i = 0; (setting = etcd_setting_at(i)) != NULL; i++) {
+        struct key_rule rule = {setting->name, NULL, "texts",
+                                "This flag of etcd is in force on each member"};
+        if (!etcd_setting_is_for_one_start(setting->name)) {
+            *ARRAY_PUSH(j->out->mem, flags) = rule;
+        }
+        if (setting->was_experimental) {
+            rule.name = text_printf(j->out->mem, "experimental-%s", setting->name);
+            *ARRAY_PUSH(j->out->mem, flags) = rule;
+        }
+    }
+    schema_tables(j, "effect", "", own, COUNT(own), flags.items, flags.count);
+    mem_free(j->out->mem, flags.items);
 }

@@ -1,8 +1,11 @@
 /* Checks that a runbook which takes a backup leaves a file from which it can be restored. */
 #include "base/macros.h"
 #include "base/text.h"
-#include "impl.h"
+#include "effect.h"
+#include "fault/installed_files.h"
 #include "journal/backup_grade.h"
+
+static const struct backup_place anywhere = {.text = "true", .is_anywhere = true};
 
 struct best_file {
     enum file_grade grade;
@@ -58,13 +61,72 @@ static bool is_copy(const struct left_file *file)
            file->content->epoch != SIZE_MAX && file->restored_among == 0;
 }
 
-static struct best_file find_best(const struct journal *journal)
+static bool is_lost_in_reboots(const struct left_file *file)
+{
+    return file->member != SIZE_MAX && is_volatile(file);
+}
+
+/* True if the file is a backup that the runbook has found, or a copy of one. */
+static bool is_given(const struct journal *journal, const struct left_file *file)
+{
+    bool was_given = false;
+    bool was_taken = false;
+    ARRAY_EACH (snapshot, journal->runbook->backups->snapshots) {
+        if (file->kind == LEFT_DATABASE && file->content->file_hash != 0 &&
+            snapshot->content->file_hash == file->content->file_hash) {
+            was_given |= snapshot->given_path != NULL;
+            was_taken |= snapshot->given_path == NULL;
+        }
+    }
+    return was_given && !was_taken;
+}
+
+/* A relative path begins where the runbook does, or on a server where a login of root does. */
+static bool is_at(const struct journal *journal, const struct left_file *file,
+                  const struct backup_place *place)
+{
+    if (!place->is_anywhere && place->member != file->member) {
+        return false;
+    }
+    if (place->path == NULL) {
+        return true;
+    }
+    const bool is_in_home = slice_starts_with(slice_str(place->path), "~/");
+    const bool is_relative = *place->path != '/';
+    if (is_relative && !is_in_home && place->is_anywhere && file->member != SIZE_MAX) {
+        return false;
+    }
+    struct buf pattern = {.mem = journal->mem};
+    if (is_relative) {
+        buf_add_str(&pattern,
+                    is_in_home || file->member != SIZE_MAX ? "/root" : INSTALLED_WORKING_DIR);
+    }
+    for (struct slice rest = slice_str(place->path + (is_in_home ? 1 : 0)); rest.len > 0;) {
+        const struct slice part = slice_cut(&rest, '/');
+        if (part.len > 0 && !slice_eq_str(part, ".")) {
+            buf_add_u8(&pattern, '/');
+            buf_add_slice(&pattern, part);
+        }
+    }
+    if (runbook_effect_matches(buf_cstr(&pattern), file->path)) {
+        return true;
+    }
+    buf_add_str(&pattern, "/*");
+    return runbook_effect_matches(buf_cstr(&pattern), file->path);
+}
+
+/* `place` is one that the effect names, or NULL. */
+static struct best_file find_best(const struct journal *journal, const struct backup_place *place)
 {
     struct best_file best = {
         .due = epoch_acknowledged(journal, journal->epoch, backup_began_ns(journal))};
     ARRAY_EACH (file, journal->runbook->backups->files) {
+        if (place != NULL && (is_given(journal, file) || !is_at(journal, file, place))) {
+            continue;
+        }
         const enum file_grade grade = backup_grade(journal, file, best.due);
-        if (grade > best.grade || (grade == GRADE_GOOD && !is_volatile(file))) {
+        if (grade > best.grade ||
+            (grade == GRADE_GOOD && (!is_volatile(file) || is_lost_in_reboots(best.file)))) {
             best.grade = grade;
             best.file = file;
         }
@@ -106,19 +168,43 @@ static const char *flaw_of(struct journal *journal, const struct best_file *best
                        name, (long long)best->file->content->revision, (long long)best->due);
 }
 
-static void fail(struct journal *journal, const struct best_file *best)
+/* Returns why a place of the effect lacks a backup. */
+static const char *flaw_at(struct journal *journal, const struct best_file *best)
 {
-    const char *flaw = flaw_of(journal, best);
-    if (best->grade >= GRADE_OPAQUE) {
+    if (best->grade == GRADE_GOOD) {
+        return text_printf(journal->mem, "a reboot removes %s",
+                           left_file_name(journal, best->file));
+    }
+    const struct best_file other = best->file == NULL ? find_best(journal, &anywhere) : *best;
+    if (other.grade == GRADE_GOOD) {
+        return text_printf(journal->mem, "its backup is %s", left_file_name(journal, other.file));
+    }
+    return flaw_of(journal, &other);
+}
+
+/* `place` is one that the effect names, or NULL. */
+static void fail(struct journal *journal, const struct best_file *best,
+                 const struct backup_place *place)
+{
+    const char *flaw = place != NULL ? flaw_at(journal, best) : flaw_of(journal, best);
+    if (best->grade == GRADE_OPAQUE || best->grade == GRADE_LIVE_COPY) {
         const char *what = text_printf(journal->mem, "the backup cannot be verified: %s", flaw);
         rule_broken(journal, RULE_RUNBOOK_VERIFIABLE, (struct breach){.what = what});
         return;
     }
+    const bool has_place = place != NULL && (place->path != NULL || !place->is_anywhere);
     const char *what = text_printf(
-        journal->mem, "the runbook reports success, but leaves no usable backup: %s", flaw);
+        journal->mem, "the runbook reports success, but leaves no usable backup%s%s: %s",
+        has_place ? " at " : "", has_place ? printable(journal, place->text) : "", flaw);
     const unsigned kinds = best->grade == GRADE_STALE ? KIND(CHANGE_SNAPSHOT) : ANY_KIND;
-    cause_blame(journal, RULE_RUNBOOK_BACKUP, cause_before(journal, kinds, SIZE_MAX, INT64_MAX),
-                (struct breach){.what = what});
+    /* A script that also changes the cluster ends with commands that concern no backup. */
+    const bool is_clear = place == NULL || only_backs_up(journal) || best->grade == GRADE_STALE;
+    cause_blame(
+        journal, place != NULL ? RULE_RUNBOOK_EFFECT : RULE_RUNBOOK_BACKUP,
+        cause_before(journal, is_clear ? kinds : KIND(CHANGE_SNAPSHOT), SIZE_MAX, INT64_MAX),
+        (struct breach){.what = what,
+                        .tail = place != NULL && best->file == NULL ? runbook_tail(journal) : NULL,
+                        .place = place != NULL ? "backup" : NULL});
 }
 
 static void accept(struct journal *journal)
@@ -136,12 +222,76 @@ static void accept(struct journal *journal)
     }
 }
 
+/* Checks a backup that the effect names at `place`. With NULL, it is one that the key `backup`
+ * requires, or the runbook's only work. */
+static void require(struct journal *journal, const struct backup_place *place)
+{
+    const struct best_file best = find_best(journal, place);
+    if (best.grade != GRADE_GOOD || (place != NULL && is_lost_in_reboots(best.file))) {
+        fail(journal, &best, place);
+        return;
+    }
+    accept(journal);
+    if (is_volatile(best.file)) {
+        warn_of(journal, text_printf(journal->mem, "a reboot removes the only usable backup, %s",
+                                     left_file_name(journal, best.file)));
+    }
+}
+
+/* Checks the backup of a runbook that also changes the cluster. */
+static void check_precaution(struct journal *journal)
+{
+    const struct best_file best = find_best(journal, NULL);
+    if (best.grade == GRADE_GOOD) {
+        accept(journal);
+    } else if (best.grade == GRADE_DAMAGED || best.grade == GRADE_STALE) {
+        fail(journal, &best, NULL);
+    } else {
+        const char *text = text_printf(journal->mem, "the runbook leaves no verified backup: %s",
+                                       flaw_of(journal, &best));
+        rule_exempted(journal, RULE_RUNBOOK_BACKUP, EXEMPTION_PRECAUTION);
+        warn_of(journal, text);
+    }
+}
+
+const char *backup_place_left(const struct journal *journal)
+{
+    const struct backup_record *record = journal->runbook->backups;
+    if (!record->is_surveyed || !(record->is_attempted || only_backs_up(journal))) {
+        return NULL;
+    }
+    const struct best_file best = find_best(journal, &anywhere);
+    if (best.grade != GRADE_GOOD || is_lost_in_reboots(best.file)) {
+        return NULL;
+    }
+    /* The name of the file, and directories with a date or a host's number, differ between runs. */
+    const char *path = best.file->path;
+    const bool is_here = best.file->member == SIZE_MAX &&
+                         slice_starts_with(slice_str(path), INSTALLED_WORKING_DIR "/");
+    path += is_here ? strlen(INSTALLED_WORKING_DIR "/") : 0;
+    size_t len = strspn(path, "/._-ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+    while (len > 0 && path[len] != '/') {
+        len--;
+    }
+    if (len == 0) {
+        return is_here ? "./" : "true";
+    }
+    return text_printf(journal->mem, "%s%.*s", is_here ? "./" : "", (int)len, path);
+}
+
 void check_runbook_backup(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct backup_record *record = journal->runbook->backups;
     if (!record->is_surveyed || !reports_success(journal)) {
         return; /* only a reported success needs a usable backup */
+    }
+    const struct runbook_effect effect = effect_of_run(journal);
+    ARRAY_EACH (place, effect.backups) {
+        require(journal, place);
+    }
+    if (effect.backups.count > 0) {
+        return;
     }
     const bool is_only_work = journal->s->runbook_backup || only_backs_up(journal);
     bool is_due = record->is_attempted || journal->s->runbook_backup;
@@ -153,20 +303,9 @@ void check_runbook_backup(const struct facts *facts)
     if (!is_due || (!is_only_work && record->is_new_cluster)) {
         return; /* it takes no backup, or the new cluster is compared with that */
     }
-    const struct best_file best = find_best(journal);
-    if (best.grade == GRADE_GOOD) {
-        accept(journal);
-        if (is_only_work && is_volatile(best.file)) {
-            warn_of(journal,
-                    text_printf(journal->mem, "a reboot removes the only usable backup, %s",
-                                left_file_name(journal, best.file)));
-        }
-    } else if (is_only_work || best.grade == GRADE_DAMAGED || best.grade == GRADE_STALE) {
-        fail(journal, &best);
+    if (is_only_work) {
+        require(journal, NULL);
     } else {
-        const char *text = text_printf(journal->mem, "the runbook leaves no verified backup: %s",
-                                       flaw_of(journal, &best));
-        rule_exempted(journal, RULE_RUNBOOK_BACKUP, EXEMPTION_PRECAUTION);
-        warn_of(journal, text);
+        check_precaution(journal);
     }
 }

@@ -1,25 +1,186 @@
-/* Checks the effect that is stated for a runbook. */
+/* Checks the effect that is stated for a runbook, after the runbook and after the reboots. */
+#include "effect.h"
+
+#include "base/assert.h"
 #include "base/text.h"
-#include "impl.h"
-#include "scenario/runbook_effect.h"
+#include "journal/backups.h"
+
+#define GAPS_SHOWN 3
+
+struct runbook_effect effect_of_texts(const struct journal *journal, struct text_list texts)
+{
+    struct runbook_effect effect;
+    size_t at = 0;
+    const char *mistake = runbook_effect_parse(texts, journal->s, journal->mem, &effect, &at);
+    ASSERT(mistake == NULL);
+    return effect;
+}
+
+struct runbook_effect effect_of_run(const struct journal *journal)
+{
+    return effect_of_texts(journal, runbook_effect_texts(journal->s, &journal->options.apps));
+}
+
+/* A state that was not taken gives no findings. */
+static struct comparison compare(const struct journal *journal, const struct runbook_effect *effect,
+                                 const struct cluster_state *state)
+{
+    if (!state->is_taken) {
+        return (struct comparison){0};
+    }
+    struct comparison c = effect_compare_named(journal, effect, state);
+    const struct difference difference = difference_of(journal, c.before, state);
+    effect_compare_unnamed(&c, &difference);
+    return c;
+}
+
+/* True if the comparison has a finding about the same fact. */
+static bool has_alike(const struct comparison *c, const struct finding *f)
+{
+    ARRAY_EACH (other, c->findings) {
+        if (other->is_unnamed == f->is_unnamed && strcmp(other->name, f->name) == 0 &&
+            strcmp(other->fact, f->fact) == 0 &&
+            (other->members == f->members || (other->members & f->members) != 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how to name a change that is meant. */
+static const char *advice_to_name(const struct comparison *c, const struct finding *f)
+{
+    const struct journal *journal = c->journal;
+    if (c->after == &journal->runbook->states->rebooted) {
+        return "undo the change, or let the runbook load it with a restart, and name it";
+    }
+    if (f->additions.count == 0) {
+        return f->topic == TOPIC_BACKUPS
+                   ? "only the effect `backup` lets a runbook delete an older one"
+                   : "check the address, or give the machine to --spares";
+    }
+    if (additions_miss(c, f) != 0) {
+        return "no effect can name it, because the members end with different values";
+    }
+    return text_printf(journal->mem, "only if that is meant, %s %s",
+                       c->effect->is_none ? "replace `none` by" : "add",
+                       effect_options(journal->mem, f->additions));
+}
+
+static void report(struct journal *journal, const struct comparison *c, const struct finding *f,
+                   bool reboot_mends)
+{
+    const struct explanation e = effect_explain(c, f, reboot_mends);
+    struct buf details = {.mem = journal->mem};
+    buf_add_str(&details, e.advice != NULL ? e.advice : "");
+    if (f->is_unnamed) {
+        buf_printf(&details, "%sthe effect does not name this change; %s",
+                   details.len > 0 ? "\n" : "", advice_to_name(c, f));
+    }
+    const bool is_rebooted = c->after == &journal->runbook->states->rebooted;
+    cause_blame(
+        journal, RULE_RUNBOOK_EFFECT, e.cause,
+        (struct breach){.what = text_printf(journal->mem, "the runbook reports success, but %s%s",
+                                            is_rebooted ? "after a reboot, " : "", f->what),
+                        .details = details.len > 0 ? buf_cstr(&details) : NULL,
+                        .why = e.why != NULL ? failure_wrapped(journal, e.why) : NULL,
+                        .place = f->name,
+                        .members = f->members,
+                        .origin.to_ns = c->after->time_ns,
+                        .origin.is_blank = e.cause.change == NULL});
+}
+
+static void add_gaps(const struct comparison *c, const char *when, struct text_list *reasons)
+{
+    ARRAY_EACH (gap, c->gaps) {
+        const char *reason = text_printf(c->journal->mem, "%s%s", when, gap->why);
+        if (reasons->count < GAPS_SHOWN && !text_is_among(reason, reasons->items, reasons->count) &&
+            !text_is_among(gap->why, reasons->items, reasons->count)) {
+            text_list_add(reasons, reason, c->journal->mem);
+        }
+    }
+}
+
+static void fail_unobserved(struct journal *journal, const char *reason)
+{
+    rule_broken(journal, RULE_RUNBOOK_OBSERVED,
+                (struct breach){
+                    .what = text_printf(journal->mem, "the effect cannot be checked: %s", reason),
+                    .origin.why = "a part of the cluster's state was not read",
+                    .origin.is_blank = true});
+}
+
+/* Returns true if nothing that the effect covers is hidden. */
+static bool check_observed(struct journal *journal, const struct comparison *after,
+                           const struct comparison *rebooted)
+{
+    struct text_list reasons = {0};
+    add_gaps(after, "", &reasons);
+    add_gaps(rebooted, "after a reboot, ", &reasons);
+    /* A reboot would only repeat the state of a cluster that the runbook has not touched. */
+    if (!journal->runbook->states->rebooted.is_taken && journal->runbook->commands.count > 0) {
+        text_list_add(&reasons, "another failure has prevented the check after a reboot",
+                      journal->mem);
+    }
+    if (after->effect->backups.count > 0 && !journal->runbook->backups->is_surveyed) {
+        text_list_add(&reasons, "the machines were not searched for backups", journal->mem);
+    }
+    if (reasons.count > 0) {
+        fail_unobserved(journal, text_list_join(reasons, "; ", journal->mem));
+        return false;
+    }
+    rule_held(journal, RULE_RUNBOOK_OBSERVED);
+    return true;
+}
+
+/* True if the effect would also hold for a runbook that omits its work. That of a repair is meant
+ * to have been true before the damage. */
+static bool was_true_before(const struct journal *journal, const struct runbook_effect *e)
+{
+    const bool names_a_state = e->version != NULL || e->voters != 0 || e->settings.count > 0 ||
+                               (e->added | e->removed | e->learners) != 0;
+    const struct cluster_state *before = &journal->runbook->states->before;
+    if (!names_a_state || e->backups.count > 0 || before->members == 0 || before->damaged != 0 ||
+        journal->runbook->start.is_declared) {
+        return false;
+    }
+    const struct comparison c = effect_compare_named(journal, e, before);
+    return c.findings.count == 0 && c.gaps.count == 0;
+}
 
 void check_runbook_effect(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    struct runbook_effect effect;
-    size_t at = 0;
-    (void)runbook_effect_parse(runbook_effect_texts(journal->s, &journal->options.apps), journal->s,
-                               journal->mem, &effect, &at);
-    if (!effect.is_stated || journal->runbook->attempts.count == 0 || !reports_success(journal)) {
+    const struct cluster_states *states = journal->runbook->states;
+    if (journal->runbook->attempts.count == 0 || !reports_success(journal)) {
+        return; /* only a reported success has to have the effect */
+    }
+    const struct runbook_effect effect = effect_of_run(journal);
+    if (!effect.is_stated) {
         return;
     }
-    const size_t count = journal->survey.config.voter_count;
-    if (effect.voters != 0 && journal->survey.is_taken && count != effect.voters) {
-        const char *what = text_printf(journal->mem, "the cluster has %zu voter%s instead of %zu",
-                                       count, text_plural(count), (size_t)effect.voters);
-        rule_broken(journal, RULE_RUNBOOK_EFFECT, (struct breach){.what = what, .place = "voters"});
+    if (!states->before.is_taken || !states->after.is_taken) {
+        fail_unobserved(journal, states->before.is_taken
+                                     ? "the run ended before the cluster's state was read"
+                                     : "the cluster's state before the runbook was not read");
         return;
     }
-    rule_broken(journal, RULE_RUNBOOK_OBSERVED,
-                (struct breach){.what = "the effect cannot be checked: no state was read"});
+    const struct comparison after = compare(journal, &effect, &states->after);
+    const struct comparison rebooted = compare(journal, &effect, &states->rebooted);
+    ARRAY_EACH (f, after.findings) {
+        report(journal, &after, f,
+               states->rebooted.is_taken && rebooted.gaps.count == 0 && !has_alike(&rebooted, f));
+    }
+    ARRAY_EACH (f, rebooted.findings) {
+        if (!has_alike(&after, f)) {
+            report(journal, &rebooted, f, false);
+        }
+    }
+    if (check_observed(journal, &after, &rebooted) &&
+        !rule_has_failed(journal, RULE_RUNBOOK_EFFECT)) {
+        rule_held(journal, RULE_RUNBOOK_EFFECT);
+        if (was_true_before(journal, &effect)) {
+            warn_of(journal, "all that the effect names was already true before the runbook");
+        }
+    }
 }

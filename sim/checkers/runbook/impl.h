@@ -63,6 +63,13 @@ struct remains remains_of_absent(struct journal *journal, uint64_t omitted);
 /* Adds what is wrong with members that serve. */
 void remains_add_flaws(struct journal *journal, struct remains *remains);
 
+/* outcome.c: returns the last lines that the runbook has printed, or the error of its failed task;
+ * NULL: none. */
+const char *runbook_tail(const struct journal *journal);
+
+/* effect_named.c: returns a clause, or NULL if the count is the wanted one, or that is 0. */
+const char *voter_count_flaw(const struct journal *journal, size_t count, size_t wanted);
+
 /* backups.c: returns "PATH on MACHINE". */
 struct left_file;
 const char *left_file_name(struct journal *journal, const struct left_file *file);

@@ -7,11 +7,10 @@
 /* Adds the number of voters, unless it is the one that the runbook leaves without faults. */
 static void add_voter_count(struct journal *journal, struct remains *remains)
 {
-    const size_t count = journal->survey.config.voter_count;
-    const size_t wanted = journal->s->runbook_voters;
-    if (wanted != 0 && count != wanted) {
-        remains_add(remains, text_printf(journal->mem, "the cluster has %zu voter%s instead of %zu",
-                                         count, text_plural(count), wanted));
+    const char *flaw =
+        voter_count_flaw(journal, journal->survey.config.voter_count, journal->s->runbook_voters);
+    if (flaw != NULL) {
+        remains_add(remains, flaw);
     }
 }
 
@@ -60,9 +59,7 @@ static const struct instance_view *runbook_process(const struct journal *journal
     return &journal->instances[journal->s->instance_count];
 }
 
-/* Returns the last lines that the runbook has printed, or the error of its failed task; NULL: none.
- */
-static const char *tail_of(const struct journal *journal)
+const char *runbook_tail(const struct journal *journal)
 {
     const struct runbook_record *record = journal->runbook;
     const char *task_error = record->attempts.items[record->attempts.count - 1].task_error;
@@ -76,15 +73,15 @@ static const char *tail_of(const struct journal *journal)
 static void fail(struct journal *journal, enum rule_name rule, const char *title,
                  struct remains *remains)
 {
-    cause_blame(
-        journal, rule, last_change_of(journal, remains->members),
-        with_error_of(journal, remains->members,
-                      (struct breach){.what = text_printf(journal->mem, "%s%s", title,
-                                                          buf_cstr(&remains->words)),
-                                      .details = last_refusal(journal),
-                                      .tail = rule == RULE_RUNBOOK_SERVES ? tail_of(journal) : NULL,
-                                      .members = remains->members,
-                                      .origin.to_ns = journal->survey.time_ns}));
+    cause_blame(journal, rule, last_change_of(journal, remains->members),
+                with_error_of(
+                    journal, remains->members,
+                    (struct breach){
+                        .what = text_printf(journal->mem, "%s%s", title, buf_cstr(&remains->words)),
+                        .details = last_refusal(journal),
+                        .tail = rule == RULE_RUNBOOK_SERVES ? runbook_tail(journal) : NULL,
+                        .members = remains->members,
+                        .origin.to_ns = journal->survey.time_ns}));
 }
 
 static bool check_one_cluster(struct journal *journal)
@@ -203,7 +200,7 @@ static bool check_ends_in_time(struct journal *journal, const struct runbook_att
         (struct breach){.what = what,
                         .details = "if it needs longer, raise `until`",
                         .why = last->waits != NULL ? failure_wrapped(journal, last->waits) : NULL,
-                        .tail = tail_of(journal),
+                        .tail = runbook_tail(journal),
                         .origin.why = "the runbook still waited",
                         .origin.is_blank = true});
     return false;
@@ -230,7 +227,7 @@ static bool check_succeeds(struct journal *journal, const struct runbook_attempt
                     "the runbook exits with code %d after command %zu, without any fault",
                     last->exit_code, record->commands.count),
                 .details = remains.words.len > 0 ? buf_cstr(&remains.words) : last_refusal(journal),
-                .tail = tail_of(journal),
+                .tail = runbook_tail(journal),
                 .origin.why = "the runbook failed by itself",
                 .origin.is_blank = true}));
     return false;
@@ -255,7 +252,7 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
                            : "if its output shows no other cause: does it name the hosts that the "
                              "simulated cluster has?";
     rule_broken(journal, RULE_RUNBOOK_CHANGES,
-                (struct breach){.what = what, .details = hint, .tail = tail_of(journal)});
+                (struct breach){.what = what, .details = hint, .tail = runbook_tail(journal)});
     return false;
 }
 

@@ -1,5 +1,6 @@
 /* Says what is wrong with the cluster that a runbook or the pods have left. */
 #include "base/text.h"
+#include "effect.h"
 #include "pod_history.h"
 
 #define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
@@ -101,10 +102,11 @@ static bool advertises_only_loopback(const struct member_view *m)
  * connections, but gets no snapshot. */
 void remains_add_flaws(struct journal *journal, struct remains *remains)
 {
+    const uint64_t learners = effect_of_run(journal).learners;
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
         const bool serves = (journal->survey.serving & bit(i)) != 0;
-        if (serves && !survey_votes(&journal->survey, i)) {
+        if (serves && !survey_votes(&journal->survey, i) && (learners & bit(i)) == 0) {
             remains_add(remains, text_printf(journal->mem, "%s is still a learner", m->spec->name));
         }
         if (serves && journal->survey.config.voter_count > 1 && advertises_only_loopback(m)) {

@@ -1,6 +1,6 @@
 /* Compares the cluster that a runbook has restored with its backup. */
 #include "base/text.h"
-#include "impl.h"
+#include "effect.h"
 #include "journal/backups.h"
 
 static const char *content_words(struct journal *journal, const struct database_content *content)
@@ -337,7 +337,8 @@ void check_runbook_restore(const struct facts *facts)
     if (reference.backup != NULL) {
         check_keys(journal, reference);
     }
-    if (reports_success(journal) && voters_lacking(journal, epoch) > 0) {
+    if (reports_success(journal) && voters_lacking(journal, epoch) > 0 &&
+        !effect_of_run(journal).is_stated) {
         const size_t now = journal->newest.voter_count;
         warn_of(journal, text_printf(journal->mem, "the %s cluster has only %zu of %zu voters",
                                      epoch->backup != NULL ? "restored" : "new", now,

@@ -16,6 +16,7 @@
 enum certificate_kind {
     CERTIFICATE_CLIENT,
     CERTIFICATE_PEER,
+    CERTIFICATE_PEER_CLIENT, /* a separate one, with which a member dials its peers */
     CERTIFICATE_CLIENT_CA,
     CERTIFICATE_PEER_CA,
     CERTIFICATE_KINDS
@@ -47,8 +48,8 @@ struct runbook_effect {
     uint64_t learners;
     uint64_t voters; /* their number; 0: not named */
     ARRAY(struct effect_setting) settings;
-    /* Sets of enum certificate_kind. The first have to be new. Of the second, which `renewed` and
-     * `ca` name, those have to be new that a member has. */
+    /* Sets of enum certificate_kind. The first have to be new. Of the second, those have to be new
+     * that a member has. */
     unsigned certificates;
     unsigned certificates_in_use;
     ARRAY(struct backup_place) backups;

@@ -1,0 +1,289 @@
+/* Says why an effect is not met, as far as that was observed, and what to do. */
+#include "base/text.h"
+#include "effect.h"
+
+#define PATHS_SHOWN 3
+#define RESTART     "restart one member at a time after its change, also when the script runs again"
+
+/* The changes of some kinds that the runbook has made. */
+struct changes {
+    struct cause last;
+    bool has_one_command;
+    struct text_list paths; /* the first ones */
+};
+
+/* `member` is the one that they have to concern; SIZE_MAX: any. */
+static struct changes changes_of(const struct journal *journal, unsigned kinds, size_t member)
+{
+    struct changes found = {cause_before(journal, kinds, member, INT64_MAX), true, {0}};
+    ARRAY_EACH (command, journal->runbook->commands) {
+        ARRAY_EACH (change, command->changes) {
+            if ((kinds & KIND(change->kind)) == 0 ||
+                (member != SIZE_MAX && change->member != member)) {
+                continue;
+            }
+            found.has_one_command &= command == found.last.command;
+            const char *path = change->path != NULL ? printable(journal, change->path) : NULL;
+            if (path != NULL && found.paths.count <= PATHS_SHOWN &&
+                !text_is_among(path, found.paths.items, found.paths.count)) {
+                text_list_add(&found.paths, found.paths.count < PATHS_SHOWN ? path : "others",
+                              journal->mem);
+            }
+        }
+    }
+    return found;
+}
+
+/* Returns the command only if no other one can be at fault. */
+static struct cause if_single(struct changes changes)
+{
+    return changes.has_one_command ? changes.last : (struct cause){0};
+}
+
+/* Versions, settings and certificates -----------------------------------------------------------*/
+
+static const struct ignored_setting *find_ignored(const struct comparison *c,
+                                                  const struct finding *f)
+{
+    ARRAY_EACH (ignored, c->after->ignored) {
+        if ((f->members & bit(ignored->member)) != 0 && ignored->name != NULL &&
+            strcmp(ignored->name, f->fact) == 0) {
+            return ignored;
+        }
+    }
+    return NULL;
+}
+
+static struct explanation explain_ignored(const struct journal *journal,
+                                          const struct ignored_setting *ignored)
+{
+    static const char *const advice[] = {
+        [IGNORED_FOR_CONFIG_FILE] = "write the setting into the configuration file",
+        [IGNORED_UNKNOWN_VARIABLE] = "use the name that `etcd --help` of this version has",
+        [IGNORED_UNKNOWN_KEY] = "use the key and the section that this version of etcd reads",
+        [IGNORED_WITHOUT_MODE] = "give the retention a unit, or set auto-compaction-mode too",
+        [IGNORED_NOT_LOADED] = RESTART};
+    return (struct explanation){if_single(changes_of(journal, KIND(CHANGE_FILE), ignored->member)),
+                                text_printf(journal->mem, "on %s, %s",
+                                            journal->members[ignored->member].spec->name,
+                                            ignored->why),
+                                advice[ignored->reason]};
+}
+
+static bool had_stale_start(const struct journal *journal, size_t member)
+{
+    ARRAY_EACH (reboot, journal->runbook->trial.reboots) {
+        if (reboot->member == member) {
+            return reboot->had_stale_start;
+        }
+    }
+    return false;
+}
+
+/* Returns what a member has in spite of its changed files and its restart, and sets the advice. */
+static const char *despite_restart(const struct comparison *c, const struct finding *f,
+                                   size_t member, const char **advice)
+{
+    const struct state_fact *fact = state_find(c->after, f->topic, f->fact, member);
+    if (f->topic == TOPIC_VERSIONS) {
+        *advice = "install the new etcd at the path that the unit executes (`systemctl cat`)";
+        return "the file that it executes has this version";
+    }
+    const char *file = state_value(c->after, TOPIC_SETTINGS, "config-file", member);
+    if (file != NULL && *file != '\0') {
+        *advice = "write the setting into that file, and only once";
+        return text_printf(c->journal->mem, "it reads only %s, which %s",
+                           printable(c->journal, file),
+                           fact->is_default ? "lacks the setting" : "has this value");
+    }
+    *advice = "check that the unit reads the changed file (`systemctl cat`), and that no later "
+              "line or file overrides it";
+    return fact->is_default ? "its process got no such flag or variable"
+                            : "its process got this value";
+}
+
+/* A leaf certificate needs no restart. */
+static struct explanation explain_old_leaf(const struct comparison *c, const struct finding *f,
+                                           struct changes files)
+{
+    const struct journal *journal = c->journal;
+    const size_t i = first_member(f->members);
+    const char *path = state_value(c->after, TOPIC_SETTINGS, certificate_setting(f->fact), i);
+    return (struct explanation){
+        if_single(files),
+        text_printf(journal->mem, "the runbook has changed %s on %s, whose %s is %s",
+                    text_list_join(files.paths, ", ", journal->mem), journal->members[i].spec->name,
+                    certificate_setting(f->fact), value_in_words(journal, path)),
+        "install the new certificate at the path that the member reads"};
+}
+
+static struct explanation explain_old_value(const struct comparison *c, const struct finding *f,
+                                            bool reboot_mends)
+{
+    const struct journal *journal = c->journal;
+    const size_t i = first_member(f->members);
+    const char *name = journal->members[i].spec->name;
+    const struct changes files = changes_of(journal, KIND(CHANGE_FILE), i);
+    const struct cause start = cause_before(journal, KIND(CHANGE_START), i, INT64_MAX);
+    const char *paths = text_list_join(files.paths, ", ", journal->mem);
+    if (f->topic == TOPIC_SETTINGS && state_find(c->after, f->topic, f->fact, i) == NULL) {
+        const char *version = state_value(c->after, TOPIC_VERSIONS, "version", i);
+        return (struct explanation){.why = text_printf(journal->mem,
+                                                       "etcd %s on %s has no such setting",
+                                                       value_in_words(journal, version), name)};
+    }
+    if (files.last.change == NULL) {
+        return (struct explanation){
+            .why = text_printf(journal->mem, "no command has changed a file on %s", name),
+            .advice = "check that the runbook reaches each member, and fails if a step fails"};
+    }
+    if (reboot_mends && had_stale_start(journal, i)) {
+        return (struct explanation){
+            start,
+            text_printf(journal->mem,
+                        "the last start that the runbook asked of %s did not load its changes of "
+                        "%s; only the reboot did",
+                        name, paths),
+            "a changed unit needs `systemctl daemon-reload`, and a running member `restart` in "
+            "place of `start`"};
+    }
+    if (f->topic == TOPIC_CERTIFICATES && !reboot_mends) {
+        return explain_old_leaf(c, f, files);
+    }
+    if (reboot_mends || start.change == NULL) {
+        return (struct explanation){
+            if_single(files),
+            text_printf(journal->mem, "the runbook has changed %s on %s, but %s", paths, name,
+                        reboot_mends ? "only the reboot has loaded that"
+                                     : "has not restarted it; the reboot did not help either"),
+            reboot_mends ? RESTART : "check that the unit reads the changed file, and " RESTART};
+    }
+    struct explanation e = {.cause = if_single(files)};
+    e.why = text_printf(journal->mem, "the runbook has changed %s on %s and restarted it, but %s",
+                        paths, name, despite_restart(c, f, i, &e.advice));
+    return e;
+}
+
+static struct explanation explain_new_value(const struct comparison *c, const struct finding *f)
+{
+    const struct journal *journal = c->journal;
+    const size_t i = first_member(f->members);
+    const struct changes files = changes_of(journal, KIND(CHANGE_FILE), i);
+    const struct state_fact *fact = state_find(c->after, f->topic, f->fact, i);
+    if (files.last.change == NULL) {
+        return (struct explanation){cause_before(journal, KIND(CHANGE_START), i, INT64_MAX), NULL,
+                                    NULL};
+    }
+    return (struct explanation){
+        if_single(files),
+        text_printf(journal->mem, "the runbook has changed %s on %s%s",
+                    text_list_join(files.paths, ", ", journal->mem), journal->members[i].spec->name,
+                    fact != NULL && fact->is_default ? ", which no longer gets the setting" : ""),
+        NULL};
+}
+
+/* Members and data ------------------------------------------------------------------------------*/
+
+static struct explanation explain_members(const struct comparison *c, const struct finding *f)
+{
+    const struct journal *journal = c->journal;
+    const size_t member = f->members != 0 ? first_member(f->members) : SIZE_MAX;
+    const unsigned adds = KIND(CHANGE_ADD_VOTER) | KIND(CHANGE_ADD_LEARNER) | KIND(CHANGE_PROMOTE);
+    const bool is_removal = strcmp(f->name, "remove") == 0;
+    struct explanation e = {0};
+    if (f->is_unnamed) {
+        e.cause = cause_before(journal, is_removal ? KIND(CHANGE_REMOVE) : adds, member, INT64_MAX);
+        const bool is_new_cluster = e.cause.change == NULL && c->after->epoch != c->before->epoch;
+        e.why = is_new_cluster ? "the runbook has restored or forced a cluster with other members"
+                               : NULL;
+        return e;
+    }
+    const struct cause last = cause_before(journal, adds | KIND(CHANGE_REMOVE), member, INT64_MAX);
+    struct remains why = {.words.mem = journal->mem};
+    remains_add(
+        &why,
+        last.change != NULL
+            ? text_printf(journal->mem, "the last such change is command %zu, which %s",
+                          cause_number(journal, last), last.change->what)
+            : text_printf(journal->mem, "no command has added or removed %s",
+                          member != SIZE_MAX ? journal->members[member].spec->name : "a member"));
+    if (journal->runbook->last_refusal != NULL) {
+        remains_add(&why, text_printf(journal->mem, "the last refused request %s",
+                                      journal->runbook->last_refusal));
+    }
+    e.why = buf_cstr(&why.words);
+    e.advice = "let the runbook read the member list at its end, and fail unless it is right";
+    return e;
+}
+
+static struct explanation explain_peer_urls(const struct comparison *c, const struct finding *f)
+{
+    const struct journal *journal = c->journal;
+    const size_t i = first_member(f->members);
+    const struct cause update = cause_before(journal, KIND(CHANGE_UPDATE), i, INT64_MAX);
+    if (f->is_unnamed || update.change != NULL) {
+        return (struct explanation){.cause = update};
+    }
+    return (struct explanation){
+        .why = text_printf(journal->mem, "no command has updated %s in the member list",
+                           journal->members[i].spec->name),
+        .advice = "only `etcdctl member update` changes a peer URL; update and restart one member "
+                  "at a time"};
+}
+
+static struct explanation explain_data(const struct comparison *c, const struct finding *f)
+{
+    const struct journal *journal = c->journal;
+    if (c->after->epoch == c->before->epoch) {
+        return (struct explanation){
+            .cause = if_single(changes_of(journal, KIND(CHANGE_REQUEST), SIZE_MAX))};
+    }
+    return (struct explanation){
+        .why = text_printf(journal->mem, "the runbook has begun a new cluster at revision %lld",
+                           (long long)c->after->began_at),
+        .advice = f->topic == TOPIC_REVISION
+                      ? "watchers and caches miss the restore unless it has --bump-revision and "
+                        "--mark-compacted (etcd 3.4.27 and 3.5.10)"
+                      : "check that it starts from the newest backup, or from the newest member"};
+}
+
+static struct explanation explain_lost_backup(const struct comparison *c, const struct finding *f)
+{
+    ARRAY_EACH (command, c->journal->runbook->commands) {
+        ARRAY_EACH (change, command->changes) {
+            if (change->kind == CHANGE_FILE && change->path != NULL &&
+                strcmp(change->path, f->fact) == 0) {
+                return (struct explanation){.cause = {command, change}};
+            }
+        }
+    }
+    return (struct explanation){0};
+}
+
+struct explanation effect_explain(const struct comparison *c, const struct finding *f,
+                                   bool reboot_mends)
+{
+    struct finding own = *f;
+    switch (f->topic) {
+    case TOPIC_KEYS:
+    case TOPIC_REVISION: return explain_data(c, f);
+    case TOPIC_BACKUPS: return explain_lost_backup(c, f);
+    case TOPIC_MEMBERS:
+        if (strcmp(f->fact, "client-urls") != 0) {
+            return strcmp(f->fact, "role") == 0 ? explain_members(c, f) : explain_peer_urls(c, f);
+        }
+        /* A member publishes these at each start. */
+        own.topic = TOPIC_SETTINGS;
+        own.fact = url_flags_of(f->fact)->advertised;
+        break;
+    default: break;
+    }
+    if (f->members == 0) {
+        return (struct explanation){.advice = "to begin with certificates, pass --tls"};
+    }
+    const struct ignored_setting *ignored = find_ignored(c, &own);
+    if (ignored != NULL) {
+        return explain_ignored(c->journal, ignored);
+    }
+    return f->is_unnamed ? explain_new_value(c, &own) : explain_old_value(c, &own, reboot_mends);
+}

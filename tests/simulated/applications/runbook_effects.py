@@ -1,0 +1,237 @@
+"""The effect that is stated for a runbook: runbook_effects.py QUORATE [TEST]."""
+import pathlib
+import shutil
+import sys
+import unittest
+
+import runbook_ends
+from credentials import ALL as ALL_ADDRESSES
+from credentials import OPENSSL
+from runbook_ends import ALONE, RESTART, drop_in, on
+from runbook_table import PROMOTE, PROMOTION_BUG
+from upgrades import ETCD, version_of
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import INVALID, UNDECIDED, UNMET
+
+QUOTA = "--effect=quota-backend-bytes=4000000000"
+SPARE = "--members=1", "--spares=1", f"--known={PROMOTION_BUG}"
+LEARN = PROMOTE[:PROMOTE.index("until etcdctl")]
+SAVE = "etcdctl --endpoints n1:2379 snapshot save"
+
+
+def setting(text):
+    return f"echo ETCD_{text} >>/etc/default/etcd"
+
+
+RAISE = setting("QUOTA_BACKEND_BYTES=4000000000")
+
+
+def removal(*names):
+    return "sleep 6\n" + "".join(f"""etcdctl --endpoints n1:2379 member remove $(etcdctl member list | grep {name} | cut -d, -f1)
+        ssh {name} systemctl disable --now etcd; sleep 6\n""" for name in names)
+
+
+class Case(runbook_ends.Case):
+    def assert_passes(self, script, *words):
+        case = self.once(script, *words)
+        self.assertIn(case["result"], ("ok", "known"))
+        self.assertEqual(case["warnings"], [])
+
+    def assert_unmet(self, script, words, name, *texts):
+        case = self.once(script, *words, code=UNMET)
+        self.assertEqual(case["fingerprint"], f"runbook/effect/{name}")
+        for text in texts:
+            self.assertIn(text, " ".join(case["reason"].split()))
+        return case
+
+
+class Settings(Case):
+    def test_a_setting_has_to_be_in_force_before_the_reboot(self):
+        self.assert_passes(on("n1", RAISE, RESTART), *ALONE, QUOTA)
+        case = self.assert_unmet(on("n1", RAISE), (*ALONE, QUOTA), "quota-backend-bytes",
+                                 "is 2147483648 on n1 instead of 4000000000", "only the reboot has loaded that")
+        self.assertIn("ETCD_QUOTA", case["culprit"])
+
+    def test_nothing_else_may_change(self):
+        self.assert_unmet(on("n1", RAISE, setting("ADVERTISE_CLIENT_URLS=http://localhost:2379"), RESTART), (*ALONE, QUOTA),
+                          "client-urls", "from http://10.0.0.1:2379 to http://localhost:2379 on n1")
+
+    def test_a_change_that_only_the_reboot_loads_is_one_too(self):
+        self.assert_unmet(on("n1", RAISE), ("--members=1", "--effect=none"), "quota-backend-bytes", "after a reboot")
+
+    def test_a_script_that_changes_nothing_fails(self):
+        self.assert_unmet("true", ("--members=1", QUOTA), "quota-backend-bytes", "no command has changed a file on n1")
+
+    def test_an_accepted_failure_hides_no_effect(self):
+        words = *ALONE, "--known=runbook/reboot"
+        self.assert_unmet(on("n1", "systemctl disable etcd"), (*words, QUOTA), "quota-backend-bytes")
+        case = self.once(on("n1", RAISE, RESTART, "systemctl disable etcd"), *words, QUOTA, code=UNDECIDED)
+        self.assertEqual(case["fingerprint"], "runbook/observed")
+
+
+class Travels(Case):
+    # After an interrupt, it finds its setting and skips the restart.
+    SKIPS = f"ssh n1 grep QUOTA /etc/default/etcd && exit\n{on('n1', RAISE)}{on('n1', RESTART)}"
+
+    def test_an_interrupted_run_fails_in_each_replay(self):
+        table = self.json_table(self.SKIPS, *ALONE, QUOTA, "--faults=interrupt", "--db=r.db", code=UNMET)
+        self.assertEqual([case["case"] for case in table["cases"] if case["result"] == "failed"], ["interrupt-1"])
+        self.put_in_path()
+        replay = table["cases"][1]["replay"]
+        for command in (replay, replay.replace(QUOTA.replace("=", " ", 1), ""),
+                        "quorate replay --db r.db t.interrupt-1/1 -- sh t.sh"):
+            self.assertIn("runbook/effect/quota-backend-bytes", self.execute(["sh", "-c", command], UNMET))
+
+    def test_a_suite_has_it_as_a_map_with_lists_and_as_a_default(self):
+        self.write("quorate.yaml", """
+            on: sim:etcd
+            faults: none
+            members: 1
+            effect: none
+            tests:
+              old: {runbook: "true", effect: {version: 3.10}}
+              keys: {runbook: etcdctl del --prefix /config, effect: {keys: [/config/l, /config/r]}}
+              default: {runbook: etcdctl del --prefix /config}
+            """)
+        said = " ".join(self.quorate("test", "--jobs=1", code=UNMET).split())
+        for text in "unmet old", "instead of 3.10", "pass keys", "unmet default", "the key /config/log-level is gone":
+            self.assertIn(text, said)
+
+    def test_a_mistake_is_refused_before_the_run(self):
+        self.assertIn("did you mean `version`?", self.table("", "--effect=verson=3.5", code=INVALID))
+        self.assertIn("the machines are n1, n2, n3", self.table("", "--effect=add=n4", code=INVALID))
+        self.assertIn("only a runbook has an effect", self.refusal("run", "leader-crash", "--effect=none"))
+        self.write("quorate.yaml", "tests:\n  t: {runbook: 'true', effect: {remove: n3, add: n4}}\n")
+        self.assertRegex(self.refusal("test", "--list"), r"(?s)quorate.yaml:2:50.*names \"n4\"")
+
+
+class Causes(Case):
+    def test_the_cause_of_an_ignored_setting_is_named(self):
+        line = "Environment=ETCD_QUOTA_BACKEND_BYTES=4000000000"
+        for commands, words, text in (
+                ([setting("QUOTA_BACKEND_BYTE=4000000000")], [], "ETCD_QUOTA_BACKEND_BYTE"),
+                ([RAISE], ["--etcd-config=/etc/etcd/etcd.yml"], "configuration file"),
+                ([drop_in(line)], ["--known=runbook/reboot"], "daemon-reload"),
+                ([RAISE.replace("default/etcd", "etcd.conf")], [], "changed /etc/etcd.conf on n1 and restarted it")):
+            with self.subTest(text):
+                self.assert_unmet(on("n1", *commands, RESTART), (*ALONE, QUOTA, *words), "quota-backend-bytes", text)
+
+    def test_a_setting_has_to_outlast_the_reboot(self):
+        script = on("n1", drop_in("Environment=ETCD_QUOTA_BACKEND_BYTES=4000000000", "/run"), "systemctl daemon-reload", RESTART)
+        self.assert_unmet(script, (*ALONE, QUOTA, "--known=runbook/reboot"), "quota-backend-bytes", "after a reboot")
+
+    def test_each_member_needs_the_setting(self):
+        self.assert_unmet(on("n1", RAISE, RESTART), (QUOTA,), "quota-backend-bytes", "on n2, n3 instead")
+
+    def test_a_wildcard_has_to_fit_each_url(self):
+        script = on("n1", setting("LISTEN_METRICS_URLS=http://10.0.0.1:2381,http://127.0.0.1:9999"), RESTART)
+        self.assert_unmet(script, (*ALONE, "--effect=listen-metrics-urls=http://*:2381"), "listen-metrics-urls")
+        self.assert_passes(script, *ALONE, "--effect=listen-metrics-urls=http://*:9999,http://*:2381")
+
+    def test_a_peer_url_needs_an_update_of_the_member_list(self):
+        edit = "sed -i /PEER_URLS/s/2380/2390/ /etc/default/etcd"
+        move = on("n1", edit, RESTART)
+        update = "etcdctl member update $(etcdctl member list | cut -d, -f1) --peer-urls http://10.0.0.1:2390\n"
+        self.assert_unmet(move, (*ALONE, "--effect=initial-advertise-peer-urls=http://*:2390"), "peer-urls", "member update")
+        self.assert_passes(update + move, *ALONE, "--effect=peer-urls=http://*:2390")
+        widen = on("n1", edit, setting("LISTEN_PEER_URLS=http://0.0.0.0:2390"), RESTART)
+        self.assert_unmet(update + widen, (*ALONE, "--effect=peer-urls=http://*:2390"), "listen-peer-urls")
+
+    def test_a_version_has_to_run(self):
+        old = version_of(ETCD)
+        new = old[:-2] + "99"
+        self.write("new", ETCD.read_bytes().replace(old.encode(), new.encode()), 0o755)
+        install = f"scp new n1:; ssh n1 'install new %s; {RESTART}'"
+        self.assert_passes(install % "/usr/bin/etcd", *ALONE, f"--effect=version={new}")
+        self.assert_unmet(install % "/opt/etcd", (*ALONE, f"--effect=version={new}"), "version", f"is {old} on n1")
+        self.assert_unmet(install % "/usr/bin/etcd", (*ALONE, "--effect=none"), "version", f"--effect version={new}")
+        self.assertIn("already true", self.once(install % "/usr/bin/etcd", *ALONE, f"--effect=version={old[:3]}")["warnings"][0])
+
+
+class Members(Case):
+    def test_only_the_named_members_may_leave(self):
+        self.assert_passes(removal("n3"), "--effect=remove=n3")
+        self.assert_passes(removal("n3"), "--effect=voters=2")
+        case = self.assert_unmet(removal("n3", "n2"), ("--effect=remove=n3", "--known=etcd-bugs"), "remove", "n2 has left")
+        self.assertIn("member remove", case["culprit"])
+        self.assert_unmet(removal("n2"), ("--effect=remove=n3",), "remove", "n3 is still a voter")
+
+    def test_a_learner_is_no_voter(self):
+        self.assert_unmet(LEARN, (*SPARE, "--effect=add=n2"), "add", "n2 is a learner instead of a voter")
+        self.assert_passes(LEARN, *SPARE, "--effect=learner=n2")
+        self.assert_unmet(LEARN, (*SPARE, "--effect=voters=1"), "learner", "n2 has become a learner")
+
+    def test_a_replacement_is_a_change_that_has_to_happen(self):
+        for name in "careful.sh", "replace-careful.sh":
+            shutil.copy(runbook_ends.EXAMPLES / name, self.dir)
+        known = f"--known={PROMOTION_BUG}"
+        self.assert_unmet("./replace-careful.sh", (known, "--effect=voters=3"), "remove", "n3 was replaced")
+        self.assert_unmet(on("n3", RESTART), ("--effect=remove=n3,add=n3",), "remove", "n3 was not replaced")
+        self.assert_passes("./replace-careful.sh", known, "--from=lost-member", "--effect=voters=3")
+
+    def test_the_older_keys_keep_their_fingerprints_and_forbid_nothing_else(self):
+        script = "etcdctl del --prefix /; " + on("n1", RAISE, RESTART)
+        for keys, fingerprint in ("voters: 1", "runbook/quorum/stop"), ("voters: 2", "runbook/complete"), \
+                                 ("backup: true", "runbook/backup"):
+            file = self.write_scenario(f"members: 1\nrunbook: {{{keys}}}")
+            self.assertEqual(self.once(script, str(file), ALONE[1], code=0 if keys == "voters: 1" else UNMET)["fingerprint"],
+                             fingerprint)
+
+
+class Certificates(Case):
+    RENEW = f"{OPENSSL}issue /etc/tls {ALL_ADDRESSES}\n"
+
+    def test_each_member_needs_new_ones_at_the_paths_that_it_reads(self):
+        words = "--tls", "--effect=certificates=renewed"
+        self.assert_passes(self.RENEW + "for n in n1 n2 n3; do scp cert.pem key.pem $n:/etc/tls/; done", *words)
+        self.assert_unmet(self.RENEW + "scp cert.pem key.pem n1:/etc/tls/", words, "certificates", "on n2")
+        self.assert_unmet(self.RENEW + "scp cert.pem key.pem n1:/etc/", (*words, "--members=1"), "certificates",
+                          "cert-file is /etc/tls/cert.pem")
+        self.assert_unmet("etcdctl put a 1", (words[1], "--members=1"), "certificates", "--tls")
+
+    def test_a_new_ca_has_to_be_named(self):
+        script = f"{OPENSSL}new_ca ca; issue ca {ALL_ADDRESSES}; scp ca/ca.pem cert.pem key.pem n1:/etc/tls/; ssh n1 {RESTART}"
+        self.assert_unmet(script, (*ALONE, "--tls", "--effect=certificates=renewed"), "certificates", "certificates=ca")
+        self.assert_passes(script, *ALONE, "--tls", "--effect=certificates=renewed,ca")
+
+
+class Data(Case):
+    def test_a_backup_has_to_be_at_its_place(self):
+        script = f"ssh n1 {SAVE} /var/backups/etcd-1.db"
+        self.assert_passes(script, "--members=1", "--effect=backup=/var/backups/,n1:/var/*/etcd-*.db")
+        for place in "/var/back", "operator:/var/backups", "var/backups":
+            self.assert_unmet(script, ("--members=1", f"--effect=backup={place}"), "backup",
+                              "its backup is /var/backups/etcd-1.db on n1")
+        self.assert_passes(f"mkdir b; {SAVE} b/etcd.db", "--members=1", "--effect=backup=./b")
+
+    def test_a_backup_has_to_be_taken_and_to_outlast_the_reboot(self):
+        words = "--members=1", "--effect=backup=true"
+        self.assert_unmet(f"ssh n1 {SAVE} /tmp/etcd.db", words, "backup", "a reboot removes /tmp/etcd.db")
+        self.assert_unmet("etcdctl snapshot save b.db; etcdctl put a 1", words[1:], "backup", "no complete snapshot")
+
+    def test_the_backup_of_a_start_state_is_not_fresh(self):
+        for name in "careful.sh", "restore-careful.sh":
+            shutil.copy(runbook_ends.EXAMPLES / name, self.dir)
+        self.assert_unmet("./restore-careful.sh", ("--from=lost-data", "--effect=revision=any,backup=/var/backups"), "backup")
+
+    def test_a_restore_of_an_old_backup_changes_keys_and_the_revision(self):
+        script = """ssh n1 'systemctl stop etcd; rm -r /var/lib/etcd/default; $(command -v etcdutl || echo etcdctl) snapshot restore first.db \\
+                --data-dir /var/lib/etcd/default --name n1 --initial-cluster n1=http://10.0.0.1:2380 \\
+                --initial-advertise-peer-urls http://10.0.0.1:2380; chown -R etcd: /var/lib/etcd; systemctl start etcd'"""
+        file = self.write_scenario("members: 1\nrunbook: true", "ctl: put a 1", "backup: /root/first.db", "ctl: put a 2",
+                                   "runbook: begin")
+        self.assert_unmet(script, (str(file), "--effect=revision=any"), "keys", "the key a has changed from 2 to 1")
+        self.assert_unmet(script, (str(file), "--effect=keys=a"), "revision", "--bump-revision")
+        self.once(script, str(file), "--effect=keys=a,revision=any")
+
+    def test_an_older_backup_may_go_only_for_a_new_one(self):
+        file = str(self.write_scenario("members: 1\nrunbook: true", "ctl: put a 1", "backup: /root/first.db",
+                                       "runbook: begin"))
+        script = f"ssh n1 'rm first.db; {SAVE} second.db'"
+        self.assert_unmet(script, (file, "--effect=none"), "backup", "/root/first.db on n1 is gone")
+        self.assert_passes(script, file, "--effect=backup=true")
+
+
+if __name__ == "__main__":
+    unittest.main()

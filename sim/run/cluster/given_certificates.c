@@ -133,38 +133,6 @@ static void set_problem(struct member *m, struct member_tls *own)
     m->cluster->changed |= !is_same || view->deaf_to_clients != was_deaf;
 }
 
-/* Notes each member's first certificates. After the timeline, it adds a caveat if only some members
- * have new ones. */
-static void follow_renewals(struct given_tls *tls)
-{
-    const struct cluster *cluster = tls->cluster;
-    struct journal *journal = cluster->journal;
-    struct buf names[2] = {{.mem = cluster->mem}, {.mem = cluster->mem}}; /* old, and renewed */
-    for (size_t i = 0; i < cluster->member_count; i++) {
-        struct member_tls *own = &tls->members[i];
-        uint64_t hash = 1;
-        if (!own->is_read) {
-            continue;
-        }
-        for (struct end_files *end = own->ends; end < own->ends + TLS_ENDS; end++) {
-            hash = hash64(buf_cstr(&end->certificate.text), end->certificate.text.len, hash);
-        }
-        own->first_certificates = own->first_certificates != 0 ? own->first_certificates : hash;
-        struct buf *list = &names[hash == own->first_certificates ? 0 : 1];
-        buf_printf(list, "%s%s", text_comma(list->len), cluster->members[i].spec->name);
-    }
-    tls->has_compared_renewals = journal->phase >= RUN_SETTLING;
-    if (tls->has_compared_renewals && names[0].len > 0 && names[1].len > 0) {
-        journal_add_caveat(
-            journal, CAVEAT_UNFINISHED,
-            text_printf(journal->mem, "the runbook has replaced certificates of %s, but none of %s",
-                        buf_cstr(&names[1]), buf_cstr(&names[0])),
-            1);
-    }
-    buf_fini(&names[0]);
-    buf_fini(&names[1]);
-}
-
 void given_certificates_look(struct cluster *cluster)
 {
     struct given_tls *tls = state_of(cluster);
@@ -181,9 +149,6 @@ void given_certificates_look(struct cluster *cluster)
         return;
     }
     tls->checked = hash;
-    if (journal->runbook != NULL && !tls->has_compared_renewals) {
-        follow_renewals(tls);
-    }
     given_handshakes_check(tls, now);
     journal->bad_link_count -= tls->is_doubtful;
     tls->is_doubtful = false;

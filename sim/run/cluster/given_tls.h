@@ -28,7 +28,6 @@ struct end_files {
 struct member_tls {
     bool is_read; /* the files are those of its running process */
     struct end_files ends[TLS_ENDS];
-    uint64_t first_certificates; /* a hash of those that it had first; 0: none yet */
     /* Why handshakes fail, as for member_view.tls_problem. */
     const char *client_problem;
     const char *peer_problem;
@@ -42,7 +41,6 @@ struct given_tls {
     uint64_t checked;     /* a hash of all that the last check depended on */
     bool knows_client_ca; /* clients are known to have the CA that the members have */
     bool has_caveat;
-    bool has_compared_renewals;
     bool is_doubtful; /* it counts in journal.bad_link_count */
     struct member_tls members[SCENARIO_MEMBERS_MAX];
 };

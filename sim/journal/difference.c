@@ -93,13 +93,13 @@ static void compare(struct state_comparison *c, const struct state_fact *old,
         (any->topic == TOPIC_SETTINGS && is_same_setting(old, new))) {
         return;
     }
-    difference_add(c, (struct state_change){
-                          .topic = any->topic,
-                          .name = any->name,
-                          .members = any->member != STATE_CLUSTER ? bit(any->member) : 0,
-                          .before = value_of(old),
-                          .after = value_of(new),
-                          .side_effect = side_effect_of(c, old, new)});
+    difference_add(
+        c, (struct state_change){.topic = any->topic,
+                                 .name = any->name,
+                                 .members = any->member != STATE_CLUSTER ? bit(any->member) : 0,
+                                 .before = value_of(old),
+                                 .after = value_of(new),
+                                 .side_effect = side_effect_of(c, old, new)});
 }
 
 /* Returns the fact of the topic at *index or after it; NULL: there is none. */
@@ -144,7 +144,9 @@ static void add_revision(struct state_comparison *c)
     }
     struct state_change change = {
         .topic = TOPIC_REVISION, .name = new->name, .before = value_of(old), .after = new->value};
-    if (c->after->began_at != 0 && c->after->began_at < from) {
+    /* The state after the reboots repeats where the cluster of the state before them began. */
+    if (c->after->began_at != c->before->began_at && c->after->began_at != 0 &&
+        c->after->began_at < from) {
         change.after = text_printf(c->mem, "%lld", (long long)c->after->began_at);
     } else if (to == from || is_hidden(c, new)) {
         return;

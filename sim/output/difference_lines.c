@@ -102,7 +102,7 @@ static void add_joined(struct block *b, size_t member, const char *role)
 {
     const char *version = fact_after(b, TOPIC_VERSIONS, "version", member);
     ADD_LINE(b, "%s added as a %s: %s%s%speer %s, client %s", names(b, bit(member)), role,
-             version != NULL ? "etcd " : "", version != NULL ? version : "",
+             version != NULL ? "v" : "", version != NULL ? version : "",
              version != NULL ? ", " : "",
              value_words(b, fact_after(b, TOPIC_MEMBERS, "peer-urls", member)),
              value_words(b, fact_after(b, TOPIC_MEMBERS, "client-urls", member)));

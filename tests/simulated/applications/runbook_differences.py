@@ -61,6 +61,19 @@ class Changes(Case):
         said = self.shown("ssh n3 systemctl stop etcd", code=UNMET)
         self.assertRegex(said, "changed nothing that could be read not read [a-z, ]*settings[a-z, ]* of n3")
 
+    def test_a_restore_takes_the_revision_back_once_and_warns_only_of_writes_that_it_has_lost(self):
+        restore = on("n1", "systemctl stop etcd", "rm -rf /var/lib/etcd/default",
+                     "etcdctl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd/default --name n1"
+                     " --initial-cluster n1=http://10.0.0.1:2380 --initial-advertise-peer-urls http://10.0.0.1:2380",
+                     "chown -R etcd: /var/lib/etcd", "systemctl start etcd")
+        repair = self.once(restore, "--members=1", "--from=lost-data")
+        self.assertEqual(([change["name"] for change in repair["difference"]["changes"]], repair["difference"]["at_reboot"]),
+                         (["revision"], []))
+        self.assertEqual(repair["warnings"], [])
+        self.assertIn("the restore drops", " ".join(repair["caveats"]))
+        live = self.once(on("n1", "etcdctl snapshot save /var/backups/etcd.db", "sleep 1") + restore, "--members=1")
+        self.assertIn("the restore drops", live["warning"])
+
     def test_a_long_list_of_keys_is_cut(self):
         puts = "".join(f"{{ctl: put /k/{i:03} v}}, " for i in range(103))
         scenario = self.scenario(f"members: 1\ntimeline: [{puts}{{runbook: begin}}]")

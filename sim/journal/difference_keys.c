@@ -100,7 +100,8 @@ static void add_change(struct key_comparison *k, const struct state_fact *old, c
 {
     struct state_comparison *c = k->c;
     const struct scenario *s = c->journal->s;
-    if (is_explained(k, old->name, old, value)) {
+    /* A member can only gain a key that it has lacked. */
+    if (old->value == NULL || is_explained(k, old->name, old, value)) {
         return;
     }
     if (s->app_count > scenario_tool_count(s)) {

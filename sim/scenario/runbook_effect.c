@@ -277,6 +277,11 @@ bool runbook_effect_has_name(struct slice name)
     return find_name(name) != NULL || etcd_setting_name(flag) != NULL;
 }
 
+bool runbook_effect_takes_list(struct slice name)
+{
+    return find_name(name) != NULL && find_name(name)->is_list;
+}
+
 static const char *refuse_name(const struct reading *r)
 {
     const char *own[COUNT(names)];

@@ -72,6 +72,18 @@ static const char *value_beside(const char *text, const char *other)
     return strncmp(text, other, len) == 0 ? text + len : NULL;
 }
 
+static void add_values(struct text_list *values, const char *name, const char *value, struct mem *mem)
+{
+    const char separator = runbook_effect_takes_list(slice_str(name)) ? ',' : '\0';
+    struct slice rest = slice_str(value);
+    do {
+        const char *item = text_copy_slice(mem, slice_cut(&rest, separator));
+        if (!text_is_among(item, values->items, values->count)) {
+            text_list_add(values, item, mem);
+        }
+    } while (rest.len > 0);
+}
+
 void runbook_effect_write(struct text_list texts, struct buf *out)
 {
     struct slice first = slice_str(texts.items[0]);
@@ -80,20 +92,21 @@ void runbook_effect_write(struct text_list texts, struct buf *out)
         return;
     }
     for (size_t i = 0; i < texts.count; i++) {
+        const char *name = mem_strdup(out->mem, texts.items[i], strcspn(texts.items[i], "="));
         struct text_list values = {0};
         bool is_first = true;
         for (size_t k = 0; k < texts.count; k++) {
             const char *value = value_beside(texts.items[k], texts.items[i]);
             is_first &= value == NULL || k >= i;
-            if (value != NULL && !text_is_among(value, values.items, values.count)) {
-                text_list_add(&values, value, out->mem);
+            if (value != NULL) {
+                add_values(&values, name, value, out->mem);
             }
         }
         if (!is_first) {
             continue;
         }
         buf_add_str(out, i > 0 ? ", " : "{");
-        write_text(out, mem_strdup(out->mem, texts.items[i], strcspn(texts.items[i], "=")));
+        write_text(out, name);
         buf_add_str(out, values.count > 1 ? ": [" : ": ");
         for (size_t k = 0; k < values.count; k++) {
             buf_add_str(out, text_comma(k));

@@ -1,5 +1,7 @@
 """The effect that is stated for a runbook: runbook_effects.py QUORATE [TEST]."""
+import json
 import pathlib
+import shlex
 import shutil
 import sys
 import unittest
@@ -213,7 +215,8 @@ class Data(Case):
     def test_the_backup_of_a_start_state_is_not_fresh(self):
         for name in "careful.sh", "restore-careful.sh":
             shutil.copy(runbook_ends.EXAMPLES / name, self.dir)
-        self.assert_unmet("./restore-careful.sh", ("--from=lost-data", "--effect=revision=any,backup=/var/backups"), "backup")
+        self.assert_unmet("./restore-careful.sh; cp /var/backups/etcd.db copy.db",
+                          ("--from=lost-data", "--effect=revision=any,backup=./"), "backup")
 
     def test_a_restore_of_an_old_backup_changes_keys_and_the_revision(self):
         script = """ssh n1 'systemctl stop etcd; rm -r /var/lib/etcd/default; $(command -v etcdutl || echo etcdctl) snapshot restore first.db \\
@@ -231,6 +234,31 @@ class Data(Case):
         script = f"ssh n1 'rm first.db; {SAVE} second.db'"
         self.assert_unmet(script, (file, "--effect=none"), "backup", "/root/first.db on n1 is gone")
         self.assert_passes(script, file, "--effect=backup=true")
+
+
+class LineToPaste(Case):
+    def suggestion(self, script, *words):
+        return self.json_table(script, "--faults=none", *words)["suggested_effect"]
+
+    def test_the_line_makes_the_same_run_pass(self):
+        odd = "it's, a*b \\x"
+        file = self.write_scenario("members: 1\nrunbook: true", "ctl: " + json.dumps(shlex.join(["put", odd, "1"])), "runbook: begin")
+        script = f"etcdctl del {shlex.quote(odd)}; {SAVE} b.db\n" + on(
+            "n1", RAISE, setting("CORS=http://a,http://b"), setting("ADVERTISE_CLIENT_URLS=http://n1:2379"), RESTART)
+        line = self.suggestion(script, file, ALONE[1])
+        self.once(script, file, ALONE[1], *shlex.split(line["options"]))
+        self.write("quorate.yaml", f"tests:\n  t: {{runbook: sh t.sh, scenarios: [{file}], faults: none, "
+                   f"known: runbook/quorum/stop, {line['key']}}}\n")
+        self.quorate("test", "--jobs=1")
+
+    def test_values_that_differ_by_member_get_a_wildcard(self):
+        script = "".join(on(f"n{i}", setting(f"LISTEN_METRICS_URLS=http://10.0.0.{i}:2381"), RESTART) for i in (1, 2, 3))
+        self.assertEqual(self.suggestion(script)["options"], "--effect listen-metrics-urls='http://*:2381'")
+
+    def test_a_change_of_some_members_has_no_line(self):
+        for change in RAISE, setting("ADVERTISE_CLIENT_URLS=http://n1:2379"):
+            self.assertRegex(" ".join(self.table(on("n1", change, RESTART), "--faults=none").split()),
+                             "No --effect describes its result: .* on n1, but not on n2, n3")
 
 
 if __name__ == "__main__":

@@ -63,6 +63,8 @@ const char *runbook_effect_parse(struct text_list texts, const struct scenario *
                                  struct runbook_effect *effect, size_t *at);
 /* True if an effect can have this name. */
 bool runbook_effect_has_name(struct slice name);
+/* True if commas separate several values of this name, as in add=n4,n5. */
+bool runbook_effect_takes_list(struct slice name);
 /* True if the text fits the pattern, in which `*` stands for any text and `\xNN` for that byte. */
 bool runbook_effect_matches(const char *pattern, const char *text);
 

@@ -38,7 +38,7 @@ class ChartCase(BaseCase):
         """Runs the whole campaign, and returns the cases that it has not run."""
         result = self.json("campaign", "chart-basics", *ONCE, *options)
         self.assertEqual(result["reach"]["not_reached"], [])
-        self.assertEqual(result["reach"]["cases"] + len(result["not_run"]), 22)
+        self.assertEqual(result["reach"]["cases"] + len(result["not_run"]), 23)
         return {entry["scenario"] for entry in result["not_run"]}
 
 
@@ -136,7 +136,7 @@ class NotRun(ChartCase):
     def test_a_suite_passes_with_a_part_of_a_shipped_directory(self):
         said = self.suite("chart-basics", 0)
         self.assertIn("12 runs on simulated etcd", said)
-        self.assertIn("10 cases not run", said)
+        self.assertIn("11 cases not run", said)
         self.assertIn("a fixed manifest has nothing to upgrade from", said)
         self.assertIn("<h2>Not run</h2>", self.read("quorate-results/report/index.html"))
 
@@ -166,7 +166,7 @@ class FixedMembers(ChartCase):
         for replicas in 1, 2, 3, 5, 7:
             with self.subTest(replicas=replicas):
                 not_run = self.passes("--render", f"{FIXED} {policy}", "--replicas", replicas)
-                self.assertEqual(len(not_run), 8 if replicas == 1 else 0)
+                self.assertEqual(len(not_run), 9 if replicas == 1 else 0)
 
     def test_parallel_pods_pass_at_each_size(self):
         self.check("Parallel")

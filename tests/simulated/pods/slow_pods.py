@@ -114,6 +114,15 @@ class FurtherProbes(SlowCase):
     def test_a_load_lasts_until_the_rollout_of_many_pods_has_taken_the_quorum(self):
         self.roll(TOO_EARLY, code=UNMET, replicas=7, readinessProbe=PORT)
 
+    def test_chart_basics_finds_a_probe_of_the_port_and_a_slow_liveness_probe_of_health(self):
+        liveness = {**HEALTH, "initialDelaySeconds": 60, "periodSeconds": 30, "failureThreshold": 5}
+        main = container(member_of(3), readinessProbe={**PORT, "initialDelaySeconds": 2}, livenessProbe=liveness)
+        self.write("m.yaml", manifest(main, replicas=3, stateful_set={"podManagementPolicy": "Parallel"}))
+        said = self.quorate("campaign", "chart-rolling-restart", "chart-lost-quorum", "--seeds", "1..1", "--on", "sim:etcd",
+                            "--manifest", "m.yaml", code=UNMET)
+        self.assertIn("pod/quorum/ready-too-early", said)
+        self.assertIn(Kills.NO_QUORUM, " ".join(said.split()))
+
     def test_two_pods_cannot_avoid_the_outage(self):
         self.roll("with fewer than three pods", replicas=2, readinessProbe=PORT)
 

@@ -6,6 +6,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "scenario/etcd_settings.h"
 #include "symbols/symbols.h"
 
 #define OLD                    "experimental-"
@@ -34,41 +35,6 @@ static const char *const tuning[] = {OLD "snapshot-catchup-entries",
                                      "self-check",
                                      WAL_SEGMENT_FLAG};
 
-/* The flags that etcd first had with the prefix OLD. Version 3.5 has dropped the prefix of the
- * first one. 3.6 has done so for the others or has made them keys of --feature-gates, and 3.7 no
- * longer takes the old names. */
-static const struct renamed {
-    const char *name; /* without the prefix */
-    const char *gate; /* NULL: it is still a flag */
-} renamed[] = {
-    {"backend-bbolt-freelist-type", NULL},
-    {"bootstrap-defrag-threshold-megabytes", NULL},
-    {"compact-hash-check-enabled", "CompactHashCheck"},
-    {"compact-hash-check-time", NULL},
-    {"compaction-batch-limit", NULL},
-    {"compaction-sleep-interval", NULL},
-    {"corrupt-check-time", NULL},
-    {"distributed-tracing-address", NULL},
-    {"distributed-tracing-instance-id", NULL},
-    {"distributed-tracing-sampling-rate", NULL},
-    {"distributed-tracing-service-name", NULL},
-    {"downgrade-check-time", NULL},
-    {"enable-distributed-tracing", NULL},
-    {"enable-lease-checkpoint", "LeaseCheckpoint"},
-    {"enable-lease-checkpoint-persist", "LeaseCheckpointPersist"},
-    {"initial-corrupt-check", "InitialCorruptCheck"},
-    {"max-learners", NULL},
-    {"memory-mlock", NULL},
-    {"peer-skip-client-san-verification", NULL},
-    {"set-member-localaddr", "SetMemberLocalAddr"},
-    {"snapshot-catchup-entries", NULL},
-    {"stop-grpc-service-on-defrag", "StopGRPCServiceOnDefrag"},
-    {"txn-mode-write-with-shared-buffer", "TxnModeWriteWithSharedBuffer"},
-    {"warning-apply-duration", NULL},
-    {"warning-unary-request-duration", NULL},
-    {"watch-progress-notify-interval", NULL},
-};
-
 /* Tries the flag, because etcd's --help omits some. Each name is tried once. */
 static bool has_flag(const struct target *target, const char *prefix, const char *name)
 {
@@ -89,13 +55,19 @@ static bool has_flag(const struct target *target, const char *prefix, const char
     return line[1] == '+';
 }
 
-/* Returns the row of a flag of etcd, in either spelling; NULL: it has only one. */
-static const struct renamed *renamed_as(const struct target *target, struct slice name)
+/* Returns the setting of a flag that etcd first had with the prefix OLD, in either spelling; NULL:
+ * it has only one. Version 3.6 has dropped the prefix or has made them keys of --feature-gates, and
+ * 3.7 no longer takes the old names. */
+static const struct etcd_setting *renamed_as(const struct target *target, struct slice name)
 {
+    /* These have lost it in 3.5, and before the release of 3.6. */
+    static const char *const earlier[] = {"backend-bbolt-freelist-type", "max-learners"};
+    const struct etcd_setting *row;
     name = slice_starts_with(name, OLD) ? slice_from(name, strlen(OLD)) : name;
-    for (size_t i = 0; i < COUNT(renamed) && target->etcd; i++) {
-        if (slice_eq_str(name, renamed[i].name)) {
-            return &renamed[i];
+    for (size_t i = 0; target->etcd && (row = etcd_setting_at(i)) != NULL; i++) {
+        if (slice_eq_str(name, row->name) && ((row->was_experimental && row->until == 0) ||
+                                              text_is_among(row->name, earlier, COUNT(earlier)))) {
+            return row;
         }
     }
     return NULL;
@@ -106,7 +78,7 @@ static bool prefers_old_spelling(const struct target *target)
     return strverscmp(target->version, "etcd 3.6") < 0;
 }
 
-static bool has_new_spelling(const struct target *target, const struct renamed *row)
+static bool has_new_spelling(const struct target *target, const struct etcd_setting *row)
 {
     if (prefers_old_spelling(target) && has_flag(target, OLD, row->name)) {
         return false;
@@ -115,7 +87,7 @@ static bool has_new_spelling(const struct target *target, const struct renamed *
 }
 
 /* Appends the argument without its value. */
-static void add_spelling(const struct renamed *row, bool is_new, struct buf *out)
+static void add_spelling(const struct etcd_setting *row, bool is_new, struct buf *out)
 {
     if (!is_new) {
         buf_printf(out, "--" OLD "%s=", row->name);
@@ -130,7 +102,7 @@ static void add_spelling(const struct renamed *row, bool is_new, struct buf *out
 static const char *spelled(const struct target *target, const char *arg, struct mem *mem)
 {
     struct slice value = slice_str(arg + 2);
-    const struct renamed *row = renamed_as(target, slice_cut(&value, '='));
+    const struct etcd_setting *row = renamed_as(target, slice_cut(&value, '='));
     struct buf own = {.mem = mem};
     if (row == NULL) {
         return arg;
@@ -147,7 +119,7 @@ bool flag_is_defined(const struct target *target, const char *name)
 
 static bool has_any_spelling(const struct target *target, const char *name)
 {
-    const struct renamed *row = renamed_as(target, slice_str(name));
+    const struct etcd_setting *row = renamed_as(target, slice_str(name));
     return row != NULL ? has_new_spelling(target, row) || has_flag(target, OLD, row->name)
                        : has_flag(target, "", name);
 }
@@ -236,7 +208,7 @@ static const char *untried_argument(const struct target *target, const struct fl
         mem_free(facts->mem, accepted);
         return NULL;
     }
-    const struct renamed *row = renamed_as(target, slice_str(flag->name));
+    const struct etcd_setting *row = renamed_as(target, slice_str(flag->name));
     if (row != NULL) {
         add_spelling(row, !prefers_old_spelling(target), &arg);
     } else {

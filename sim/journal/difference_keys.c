@@ -38,12 +38,13 @@ static void note_write(void *data, const struct own_write *write)
         return;
     }
     if (write->kind == OWN_PUT) {
-        map_put(&k->puts,
-                fact_hash(state_key_text(k->mem, write->key), state_value_text(k->mem, write->value)),
-                k);
+        map_put(
+            &k->puts,
+            fact_hash(state_key_text(k->mem, write->key), state_value_text(k->mem, write->value)),
+            k);
     } else if (write->kind == OWN_REVOKE) {
         map_put(&k->revoked, (uint64_t)write->lease, k);
-    } else {
+    } else if (write->kind == OWN_DELETE) {
         *PUSH(k, k->deletions) = (struct own_write){.kind = OWN_DELETE,
                                                     .key = copy_of(k->mem, write->key),
                                                     .range_end = copy_of(k->mem, write->range_end)};
@@ -107,7 +108,8 @@ static void add_change(struct key_comparison *k, const struct state_fact *old, c
     if (s->app_count > scenario_tool_count(s)) {
         *PUSH(c, c->result.gaps) = (struct state_gap){
             TOPIC_KEYS, STATE_CLUSTER, old->name,
-            text_printf(c->mem, "%s has changed, and an application may have done that", old->name)};
+            text_printf(c->mem, "%s has changed, and an application may have done that",
+                        old->name)};
         return;
     }
     difference_add(c, (struct state_change){.topic = TOPIC_KEYS,

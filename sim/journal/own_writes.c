@@ -34,6 +34,14 @@ static void visit_delete(const struct walk *w, const Etcdserverpb__DeleteRangeRe
                                       .range_end = pb_slice(request->range_end)});
 }
 
+static void visit_grant(const struct walk *w, const Etcdserverpb__LeaseGrantResponse *grant)
+{
+    if (grant != NULL) {
+        visit_write(w,
+                    (struct own_write){.kind = OWN_GRANT, .lease = grant->id, .ttl_s = grant->ttl});
+    }
+}
+
 /* `response` is NULL if there is none. */
 // NOLINTNEXTLINE(misc-no-recursion): unpacking has limited the depth
 static void visit_txn(const struct walk *w, const Etcdserverpb__TxnRequest *txn,
@@ -71,6 +79,7 @@ static void visit_call(struct walk *w, struct mem *mem)
     case METHOD_PUT: visit_put(w, request); break;
     case METHOD_DELETE_RANGE: visit_delete(w, request); break;
     case METHOD_TXN: visit_txn(w, request, response); break;
+    case METHOD_LEASE_GRANT: visit_grant(w, response); break;
     case METHOD_LEASE_REVOKE:
         visit_write(w,
                     (struct own_write){.kind = OWN_REVOKE,
@@ -88,7 +97,8 @@ void own_writes_visit(const struct journal *journal,
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         const bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
-                            call->method == METHOD_TXN || call->method == METHOD_LEASE_REVOKE;
+                            call->method == METHOD_TXN || call->method == METHOD_LEASE_GRANT ||
+                            call->method == METHOD_LEASE_REVOKE;
         if (writes && call->route->client->source != SOURCE_TOOL && call->sent_order != CALL_NONE &&
             call->end != CALL_END_UNPROCESSED && !call_is_refused(call)) {
             visit_call(&(struct walk){visit, data, call, 0}, journal->mem);

@@ -177,7 +177,7 @@ static void add_fact(struct block *b, const struct state_change *change)
         }
     }
     const bool is_pattern = members != change->members;
-    ADD_LINE(b, "%s on %s: %s -> %s", change->name, names(b, members),
+    ADD_LINE(b, "%s on %s: %s -> %s", change->name, members != 0 ? names(b, members) : "no machine",
              value_words(b, is_pattern ? as_pattern(b, change, change->before) : change->before),
              value_words(b, is_pattern ? as_pattern(b, change, change->after) : change->after));
 }

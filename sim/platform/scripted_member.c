@@ -12,3 +12,8 @@ void machine_divert_clients(struct machine *machine, uint16_t from, uint16_t to)
 {
     machine->platform->driver->agents->divert_clients(machine, from, to);
 }
+
+bool machine_shows_installed(const struct machine *machine, const char *path)
+{
+    return machine->platform->driver->agents->shows_installed(machine, path);
+}

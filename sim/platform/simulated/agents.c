@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "base/text.h"
+#include "disk/kernel.h"
 #include "disk/volumes.h"
 #include "impl.h"
 #include "native/channel.h"
@@ -226,6 +227,14 @@ static void divert_clients(struct machine *machine, uint16_t from, uint16_t to)
     host_divert_clients(simulated_host(machine), from, to);
 }
 
+static bool shows_installed(const struct machine *machine, const char *path)
+{
+    struct disk_status status;
+    const char *rest = disk_find_nearest(host_disk(simulated_host(machine)), path, &status);
+    return rest != NULL && status.origin != NULL &&
+           slice_eq_str(slice_of(path, strlen(path) - strlen(rest)), status.origin);
+}
+
 static void provide_volume(struct machine *machine, const struct volume *volume)
 {
     disk_provide_volume(host_disk(simulated_host(machine)), volume);
@@ -243,5 +252,5 @@ static const char *volume_at(const struct machine *machine, const char *path)
 }
 
 const struct agent_ops simulated_agents = {
-    install,        order,          read_file,      find_file,   resolve,
-    read_as_member, divert_clients, provide_volume, drop_volume, volume_at};
+    install,        order,           read_file,      find_file,   resolve,  read_as_member,
+    divert_clients, shows_installed, provide_volume, drop_volume, volume_at};

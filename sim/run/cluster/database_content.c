@@ -9,9 +9,9 @@
 #include "cluster/backup_files.h"
 #include "database_records.h"
 
-#define SECTOR_BYTES   512
-#define PIECE_BYTES    65536
-#define KEY_SHOWN      60
+#define SECTOR_BYTES 512
+#define PIECE_BYTES  65536
+#define KEY_SHOWN    60
 
 struct key_record {
     struct slice key;
@@ -102,7 +102,8 @@ struct database_content *content_of_bytes(struct journal *journal, struct slice 
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct reading r = {.visitor.record = take_record, .mem = mem_pool_mem(pool)};
     struct database_content *content = NULL;
-    if (bolt_is_database(file) && cut_checksum(&r, &file) && database_visit(file, &r.visitor, r.mem)) {
+    if (bolt_is_database(file) && cut_checksum(&r, &file) &&
+        database_visit(file, &r.visitor, r.mem)) {
         keep_puts(journal, &r);
         content = mem_alloc(journal->mem, sizeof(*content));
         *content = r.content;

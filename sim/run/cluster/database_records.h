@@ -6,7 +6,8 @@
 #include "pb/rpc.pb-c.h"
 
 struct database_visitor {
-    /* Gets the puts and deletions in the order of their revisions. `kv` is valid during the call. */
+    /* Gets the puts and deletions in the order of their revisions. `kv` is valid during the call.
+     */
     void (*record)(struct database_visitor *visitor, const Mvccpb__KeyValue *kv,
                    revision_t revision, bool is_deletion);
     void (*lease)(struct database_visitor *visitor, int64_t id, int64_t ttl_s); /* may be NULL */

@@ -197,8 +197,8 @@ void given_start_keep(struct member *m, const struct member_launch *launch)
     struct reading r = {m, launch, mem, {mem_zalloc(mem, FLAGS_MAX, sizeof(struct flag)), 0}};
     read_arguments(&r);
     start->arguments.count = r.flags.count;
-    start->arguments.items = mem_resize(journal->mem, start->arguments.items,
-                                        (r.flags.count + 1) * sizeof(struct flag));
+    start->arguments.items =
+        mem_resize(journal->mem, start->arguments.items, (r.flags.count + 1) * sizeof(struct flag));
     for (size_t i = 0; i < r.flags.count; i++) {
         start->arguments.items[i] =
             (struct flag){.name = journal_shared(journal, slice_str(r.flags.items[i].name)),

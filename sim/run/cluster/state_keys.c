@@ -62,6 +62,13 @@ static struct table_key *table_get(struct key_table *t, struct slice key)
     return found;
 }
 
+static void note_ttl(struct key_table *t, int64_t lease, int64_t ttl_s)
+{
+    int64_t *kept = mem_alloc(t->mem, sizeof(*kept));
+    *kept = ttl_s;
+    map_put(&t->ttls, (uint64_t)lease, kept);
+}
+
 static void add_facts_of(struct key_table *t, const struct table_key *key, uint64_t members)
 {
     const char *common = NULL;
@@ -92,6 +99,9 @@ static void note_own_write(void *data, const struct own_write *write)
     if (write->kind == OWN_PUT && own_write_is_traffic(write)) {
         table_get(t, write->key)->is_traffic = true;
     }
+    if (write->kind == OWN_GRANT) {
+        return; /* it makes no revision */
+    }
     if (write->revision != 0) {
         map_put(&t->revisions, (uint64_t)write->revision, t);
     } else if (write->call->end_ns > journal_now(t->r->journal) - SEC_NS) {
@@ -116,9 +126,7 @@ static void take_lease(struct database_visitor *visitor, int64_t id, int64_t ttl
 {
     struct key_table *t = container_of(visitor, struct key_table, visitor);
     if (map_get(&t->ttls, (uint64_t)id) == NULL) {
-        int64_t *kept = mem_alloc(t->mem, sizeof(*kept));
-        *kept = ttl_s;
-        map_put(&t->ttls, (uint64_t)id, kept);
+        note_ttl(t, id, ttl_s);
         *PUSH(t->r->journal, t->r->state->leases) = id;
     }
 }
@@ -219,6 +227,10 @@ static void apply_write(void *data, const struct own_write *write)
     const size_t member = journal_find_endpoint(journal, write->call->route->endpoint);
     if (write->kind == OWN_PUT && own_write_is_traffic(write)) {
         table_get(t, write->key)->is_traffic = true;
+    }
+    if (write->kind == OWN_GRANT) {
+        note_ttl(t, write->lease, write->ttl_s);
+        return;
     }
     if (write->revision <= t->r->state->keys_revision || own_write_is_traffic(write) ||
         (member != SIZE_MAX &&

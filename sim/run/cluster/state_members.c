@@ -47,7 +47,8 @@ static void add_member(struct state_reading *r, const struct list_entry *entry)
 }
 
 /* True if the list has the members and roles of the newest configuration. */
-static bool is_newest(const struct oracle_config *newest, const struct list_entry *all, size_t count)
+static bool is_newest(const struct oracle_config *newest, const struct list_entry *all,
+                      size_t count)
 {
     bool is_same = count == newest->voter_count + newest->learner_count;
     for (size_t i = 0; i < count; i++) {

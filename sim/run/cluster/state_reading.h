@@ -29,6 +29,12 @@ void reading_add_settings(struct state_reading *r, struct member *m);
 /* state_certificates.c: */
 void reading_add_certificates(struct state_reading *r, const struct member *m);
 
+/* state_backups.c */
+/* Adds the files of `backup` steps, which are all that there is when a runbook begins. */
+void reading_add_given_backups(struct state_reading *r);
+/* Adds those of them that are left, and the files that the survey of the machines has found. */
+void reading_add_backups(struct state_reading *r, const struct machine *of_operator);
+
 /* state_keys.c */
 /* Reads the keys of these members. Returns false if a database file lags behind its member. */
 bool reading_add_keys(struct state_reading *r, uint64_t members);

@@ -170,8 +170,9 @@ static bool take_file(struct settings_reading *s)
     const char *path = state_key_text(s->mem, slice_str(given_value(s, "config-file")));
     struct flag_list keys;
     if (!flag_file_keys(slice_str(s->start->file_text), s->mem, &keys)) {
-        reading_add_gap(s->r, TOPIC_SETTINGS, s->m->index, NULL,
-                        text_printf(s->mem, "Quorate cannot read %s of %s", path, s->m->spec->name));
+        reading_add_gap(
+            s->r, TOPIC_SETTINGS, s->m->index, NULL,
+            text_printf(s->mem, "Quorate cannot read %s of %s", path, s->m->spec->name));
         return false;
     }
     for (size_t i = 0; i < keys.count; i++) {

@@ -1,14 +1,12 @@
-/* Decides when the state of a cluster is read, and reads its versions, revision and backups. */
+/* Decides when the state of a cluster is read, and reads its versions and revision. */
 #include <stdlib.h>
 
 #include "base/each.h"
-#include "base/hash.h"
-#include "base/macros.h"
 #include "base/text.h"
-#include "cluster/backup_files.h"
 #include "cluster/pod_names.h"
-#include "journal/backup_grade.h"
+#include "journal/backups.h"
 #include "journal/incident.h"
+#include "journal/runbook.h"
 #include "state_reading.h"
 
 static const char *kept(struct state_reading *r, const char *text)
@@ -40,8 +38,8 @@ const char *reading_without_pod_address(const struct state_reading *r, const str
     struct buf out = {.mem = r->mem};
     for (const char *at; address != NULL && (at = strstr(text, address)) != NULL;) {
         const char *end = at + strlen(address);
-        const bool is_part = (*end >= '0' && *end <= '9') ||
-                             (at > text && at[-1] >= '0' && at[-1] <= '9');
+        const bool is_part =
+            (*end >= '0' && *end <= '9') || (at > text && at[-1] >= '0' && at[-1] <= '9');
         buf_printf(&out, "%.*s%s", (int)(at - text), text, is_part ? address : POD_ADDRESS);
         text = end;
     }
@@ -146,71 +144,6 @@ static uint64_t read_members(struct state_reading *r, uint64_t serving)
     return readable;
 }
 
-/* Backups ---------------------------------------------------------------------------------------*/
-
-static void add_backup(struct state_reading *r, const struct left_file *file)
-{
-    const enum file_grade grade = backup_grade(r->journal, file, 0);
-    /* A snapshot of the cluster of before stays usable, however often that was restored since. */
-    if (grade == GRADE_GOOD || (grade == GRADE_FOREIGN && file->content->file_hash != 0 &&
-                                file->content->epoch == r->journal->runbook->states->before.epoch)) {
-        const struct database_content *content = file->content;
-        const char *path = state_key_text(r->mem, slice_str(file->path));
-        const struct state_fact *last = r->state->facts.items + r->state->facts.count;
-        /* An archive may have several databases. */
-        if (r->state->facts.count > 0 && last[-1].topic == TOPIC_BACKUPS &&
-            last[-1].member == file->member && strcmp(last[-1].name, path) == 0) {
-            return;
-        }
-        reading_add_fact(r, TOPIC_BACKUPS, file->member, path,
-                         text_printf(r->mem, "revision %lld, %zu key%s",
-                                     (long long)content->revision + content->bump,
-                                     content->key_count, text_plural(content->key_count)));
-    }
-}
-
-static void add_backups_of(struct state_reading *r, struct machine *machine, struct member *m)
-{
-    const struct left_files files = backup_files_find(r->journal, machine, m, "");
-    ARRAY_EACH (file, files) {
-        add_backup(r, file);
-    }
-}
-
-void cluster_read_backups_before(struct cluster *cluster, struct machine *of_operator)
-{
-    struct mem_pool *pool;
-    /* Only the step `backup` can have made one, and the search reads every file. */
-    if (cluster->journal->runbook->backups->snapshots.count == 0) {
-        return;
-    }
-    struct state_reading r =
-        reading_begin(cluster, &cluster->journal->runbook->states->before, &pool);
-    add_backups_of(&r, of_operator, NULL);
-    for (struct member *m = cluster->members; m < cluster->members + cluster->member_count; m++) {
-        if (m->host != NULL) {
-            add_backups_of(&r, m->host, m);
-        }
-    }
-    reading_end(&r, pool);
-}
-
-/* The files are those that the survey has found, unless a reboot has removed them since. */
-static void add_backups_after(struct state_reading *r)
-{
-    const struct runbook_record *record = r->journal->runbook;
-    if (!record->backups->is_surveyed && record->attempts.count > 0) {
-        reading_add_gap(r, TOPIC_BACKUPS, STATE_CLUSTER, NULL,
-                        "the run has ended before the machines were searched for backups");
-    }
-    ARRAY_EACH (file, record->backups->files) {
-        if (file->member == SIZE_MAX ||
-            machine_disk_inode(r->cluster->members[file->member].host, file->path + 1) != 0) {
-            add_backup(r, file);
-        }
-    }
-}
-
 /* Before ----------------------------------------------------------------------------------------*/
 
 static uint64_t serving_now(const struct journal *journal)
@@ -231,7 +164,8 @@ static bool is_whole(const struct journal *journal)
     const int64_t now_ns = journal_now(journal);
     const size_t size = journal->newest.voter_count + journal->newest.learner_count;
     return size > 0 && (size_t)__builtin_popcountll(serving_now(journal)) == size &&
-           incident_during(journal->incidents, INCIDENT_NOSPACE, SIZE_MAX, now_ns, now_ns) == NULL &&
+           incident_during(journal->incidents, INCIDENT_NOSPACE, SIZE_MAX, now_ns, now_ns) ==
+               NULL &&
            incident_during(journal->incidents, INCIDENT_CORRUPT, SIZE_MAX, now_ns, now_ns) == NULL;
 }
 
@@ -282,6 +216,7 @@ void cluster_read_state_before(struct cluster *cluster)
         read_before(&r, false);
     }
     reading_update_keys(&r);
+    reading_add_given_backups(&r);
     before->is_taken = true;
     before->damaged = before->members & ~serving_now(journal);
     reading_end(&r, pool);
@@ -326,15 +261,15 @@ static void find_beginning(struct state_reading *r)
     }
 }
 
-bool cluster_read_state_after(struct cluster *cluster, uint64_t serving,
-                              struct cluster_state *state)
+bool cluster_read_state_after(struct cluster *cluster, const struct machine *of_operator,
+                              uint64_t serving, struct cluster_state *state)
 {
     struct mem_pool *pool;
     struct state_reading r = reading_begin(cluster, state, &pool);
     const uint64_t readable = read_members(&r, serving);
     const bool is_fresh = readable == 0 || reading_add_keys(&r, readable);
     find_beginning(&r);
-    add_backups_after(&r);
+    reading_add_backups(&r, of_operator);
     state->is_taken = true;
     reading_end(&r, pool);
     return is_fresh;

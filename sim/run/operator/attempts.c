@@ -24,11 +24,7 @@ static void begin_attempt(struct timeline *t)
 {
     *PUSH(t->journal, t->journal->runbook->attempts) =
         (struct runbook_attempt){.from_ns = journal_now(t->journal), .to_ns = INT64_MAX};
-    if (t->journal->runbook->attempts.count == 1) {
-        cluster_read_state_before(&t->cluster);
-        cluster_read_backups_before(&t->cluster,
-                                    t->command_host != NULL ? t->command_host : t->client_host);
-    }
+    cluster_read_state_before(&t->cluster);
     engine_cancel(t->engine, &t->runbook->look);
     application_start(t);
 }

@@ -54,14 +54,16 @@ static const char *value_of(const struct flag_list *flags, const char *name)
 }
 
 /* Returns NULL if they are the same. Unlike the difference of two states, this compares what the
- * processes were given: a misspelt or needless line shows too that a start has not loaded a file. */
+ * processes were given: a misspelt or needless line shows too that a start has not loaded a file.
+ */
 static const char *changed_settings(struct mem *mem, const struct flag_list *before,
                                     const struct flag_list *after)
 {
     struct buf text = {.mem = mem};
     for (const struct flag *f = after->items; f < after->items + after->count; f++) {
         const char *earlier = value_of(before, f->name);
-        if (!etcd_setting_is_for_one_start(f->name) && (earlier == NULL || strcmp(earlier, f->value) != 0)) {
+        if (!etcd_setting_is_for_one_start(f->name) &&
+            (earlier == NULL || strcmp(earlier, f->value) != 0)) {
             buf_printf(&text, "%s%s=%s", text_comma(text.len), f->name, f->value);
         }
     }

@@ -11,9 +11,12 @@ void phase_read_state(const struct phase_host *host, struct cluster_state *state
 {
     struct timeline *t = host->timeline;
     struct journal *journal = t->journal;
-    for (int reads = 1; !cluster_read_state_after(&t->cluster, serving, state) &&
-                        reads < READS_MAX && journal_goes_on(journal) && t->platform->trouble == NULL;
+    const struct machine *of_operator = t->command_host != NULL ? t->command_host : t->client_host;
+    for (int reads = 1; !cluster_read_state_after(&t->cluster, of_operator, serving, state);
          reads++) {
+        if (reads == READS_MAX || !journal_goes_on(journal) || t->platform->trouble != NULL) {
+            return;
+        }
         journal->stopping = false;
         phase_advance(host, journal_now(journal) + COMMIT_NS);
     }

@@ -1,12 +1,12 @@
 /* When steps fire and finish. */
 #include "impl.h"
 
-#include "cluster/states.h"
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "cluster/states.h"
 #include "journal/rule_results.h"
 #include "scenario/optional_step.h"
 #include "scenario/stated_time.h"

@@ -306,7 +306,8 @@ static const char *why_unfit(const struct scenario *s)
     return s->runbook ? NULL : "has `runbook: false`";
 }
 
-/* True if the scenario has its own data, or something in it may expect certain keys or revisions. */
+/* True if the scenario has its own data, or something in it may expect certain keys or revisions.
+ */
 static bool may_count_on_keys(const struct scenario *s)
 {
     bool may = s->data.given || s->app_count > 0;

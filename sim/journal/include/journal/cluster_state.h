@@ -29,7 +29,7 @@ enum state_topic {
 
 /* In place of a member: the whole cluster, or for a backup the operator's machine. */
 #define STATE_CLUSTER SIZE_MAX
-#define POD_ADDRESS "POD_IP"
+#define POD_ADDRESS   "POD_IP"
 
 struct state_fact {
     enum state_topic topic;
@@ -41,7 +41,7 @@ struct state_fact {
     bool is_default; /* of a setting that has the value which it would have if it were not set */
     /* Of a setting that Quorate has added to the initial members: the default; else NULL. */
     const char *unadded;
-    int64_t lease;      /* of a key; 0: none */
+    int64_t lease;       /* of a key; 0: none */
     int64_t lease_ttl_s; /* 0: not known */
 };
 
@@ -56,9 +56,9 @@ struct state_gap {
 enum ignored_reason {
     IGNORED_FOR_CONFIG_FILE, /* a flag or variable beside --config-file */
     IGNORED_UNKNOWN_VARIABLE,
-    IGNORED_UNKNOWN_KEY, /* of the configuration file */
+    IGNORED_UNKNOWN_KEY,  /* of the configuration file */
     IGNORED_WITHOUT_MODE, /* a retention without a unit, in a file without auto-compaction-mode */
-    IGNORED_NOT_LOADED   /* the configuration file has got it after the process started */
+    IGNORED_NOT_LOADED    /* the configuration file has got it after the process started */
 };
 
 /* A setting that a process was given, and that is not in force. */
@@ -80,7 +80,7 @@ struct cluster_state {
     uint64_t damaged; /* before: the members that were down or wiped when the runbook began */
     uint64_t keys_of; /* the members whose keys were read */
     revision_t keys_revision; /* of the database file that was read last */
-    int64_t keys_ns;  /* before: the keys include what steps have written up to this time */
+    int64_t keys_ns;          /* before: the keys include what steps have written up to this time */
     /* After: the lowest revision at which a restored or forced cluster has begun since the state
      * before; 0: there is no such cluster. */
     revision_t began_at;

@@ -1,4 +1,5 @@
-/* The writes to keys that Quorate's own clients have sent: `probe`, `load`, steps and phases. */
+/* The writes to keys and leases that Quorate's own clients have sent: `probe`, `load`, steps and
+ * phases. */
 #ifndef JOURNAL_OWN_WRITES_H
 #define JOURNAL_OWN_WRITES_H
 
@@ -7,6 +8,7 @@
 enum own_write_kind {
     OWN_PUT,
     OWN_DELETE,
+    OWN_GRANT,
     OWN_REVOKE
 };
 
@@ -18,6 +20,7 @@ struct own_write {
     struct slice range_end;
     struct slice value;
     int64_t lease;
+    int64_t ttl_s;       /* of OWN_GRANT, which is visited only with its response */
     revision_t revision; /* 0: it was not acknowledged, but may have taken effect */
 };
 

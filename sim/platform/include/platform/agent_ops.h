@@ -17,6 +17,7 @@ struct agent_ops {
     /* See scripted_member.h. */
     int (*read_as_member)(struct task *member, const char *path, struct buf *out);
     void (*divert_clients)(struct machine *machine, uint16_t from, uint16_t to);
+    bool (*shows_installed)(const struct machine *machine, const char *path);
     /* See volumes.h. */
     void (*provide_volume)(struct machine *machine, const struct volume *volume);
     void (*drop_volume)(struct machine *machine, const char *name);

@@ -1,4 +1,4 @@
-/* What a run needs for a simulated member whose TLS a script has configured. */
+/* What a run needs for a simulated member that a script has configured. */
 #ifndef PLATFORM_SCRIPTED_MEMBER_H
 #define PLATFORM_SCRIPTED_MEMBER_H
 
@@ -10,5 +10,7 @@ int task_read_file(struct task *member, const char *path, struct buf *out);
 /* Leads new connections from the built-in clients of other machines to another port. This replaces
  * the machine's last diversion. */
 void machine_divert_clients(struct machine *machine, uint16_t from, uint16_t to);
+/* True if no program has removed, moved or overwritten the installed file at this path. */
+bool machine_shows_installed(const struct machine *machine, const char *path);
 
 #endif

@@ -12,12 +12,10 @@ void cluster_keep_whole_state(struct cluster *cluster);
 /* To be called when a runbook or an upgrade begins; only the first call counts. The phases at the
  * end of the run then read the state after it. */
 void cluster_read_state_before(struct cluster *cluster);
-/* Adds the usable backups of all machines to that state. */
-void cluster_read_backups_before(struct cluster *cluster, struct machine *of_operator);
 
 /* Reads states.after or states.rebooted. `serving` are the members that have caught up. Returns
  * false if a database file lags behind its member, so that a later call would have fewer gaps. */
-bool cluster_read_state_after(struct cluster *cluster, uint64_t serving,
-                              struct cluster_state *state);
+bool cluster_read_state_after(struct cluster *cluster, const struct machine *of_operator,
+                              uint64_t serving, struct cluster_state *state);
 
 #endif

@@ -45,7 +45,8 @@ static void write_effect(const struct coverage *c, struct buf *out)
         buf_add_str(out, "The effect was not checked, because the runbook has not exited with 0.");
         return;
     }
-    buf_add_str(out, "The runbook has the effect ");
+    buf_printf(out, "%s runbook has the effect ",
+               c->accepts_failures ? "Apart from them, the" : "The");
     text_printable(out, slice_str(c->effect));
     buf_add_str(out, ", and changes nothing else");
     if (c->successes < c->cases) {
@@ -80,7 +81,7 @@ void coverage_print(const struct coverage *c, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
     coverage_write(c, &text);
-    print_titled("covered", buf_cstr(&text), out);
+    print_titled(LABEL_COVERED, buf_cstr(&text), out);
     buf_fini(&text);
     if (c->options != NULL) {
         buf_printf(out, "%*s%s\n%*s%s\n", TITLE_COLUMNS + 2, "", c->options, TITLE_COLUMNS + 2, "",

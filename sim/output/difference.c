@@ -168,7 +168,7 @@ void difference_pack(const struct journal *journal, struct buf *out)
         return;
     }
     if (!has_before || !has_after) {
-        buf_printf(out, "0\n0\n\nchanged\tunknown, because %s\n",
+        buf_printf(out, "0\n0\n\n" LABEL_CHANGED "\tunknown, because %s\n",
                    has_before ? "the run has ended before the cluster was read again"
                               : "the cluster was not whole at any time before");
         return;

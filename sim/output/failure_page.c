@@ -337,10 +337,10 @@ static bool is_among(struct slice label, const char *const *labels, size_t count
 /* `earlier` entries have had the same label. What qualifies the verdict is never left out. */
 static size_t rank_of_note(struct slice label, size_t earlier)
 {
-    static const char *const essential[] = {LABEL_SERVICE,   LABEL_OUTAGE,   LABEL_LOST,
-                                            LABEL_HISTORIES, LABEL_HISTORY,  LABEL_REQUESTS,
-                                            LABEL_REACHED,   LABEL_CAVEAT,   LABEL_UNCHECKED,
-                                            LABEL_WARNING,   LABEL_ACCEPTED, LABEL_EXPECTED};
+    static const char *const essential[] = {
+        LABEL_SERVICE,  LABEL_OUTAGE,   LABEL_LOST,   LABEL_HISTORIES, LABEL_HISTORY,
+        LABEL_REQUESTS, LABEL_REACHED,  LABEL_CAVEAT, LABEL_UNCHECKED, LABEL_WARNING,
+        LABEL_ACCEPTED, LABEL_EXPECTED, LABEL_CHANGED};
     if (earlier == 0 && is_among(label, essential, COUNT(essential))) {
         return RANK_ALWAYS;
     }

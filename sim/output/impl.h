@@ -66,8 +66,8 @@ void json_outcome(const struct journal *journal, struct json *j);
 void print_outcome_lines(const struct run_outcome *outcome, const char *omitted, struct buf *out);
 /* Returns the name of the member whose exit and last lines are the failure's message, or NULL. */
 const char *member_with_shown_exit(const struct journal *journal);
-/* Appends the difference, the caveats and the answer in the form of outcome_write_lines, for the
- * page. */
+/* Appends the difference, the caveats, the coverage and the answer in the form of
+ * outcome_write_lines, for the page. */
 void write_remarks(const struct journal *journal, struct buf *out);
 
 /* difference.c: it lives as long as the journal. */

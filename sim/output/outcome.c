@@ -4,6 +4,7 @@
 #include "base/each.h"
 #include "base/json.h"
 #include "journal/runbook_warnings.h"
+#include "output/coverage.h"
 
 struct run_outcome output_outcome(const struct journal *journal)
 {
@@ -81,6 +82,17 @@ void output_answer(const struct scenario *s, bool in_doubt, struct buf *out)
     buf_fini(&lines);
 }
 
+static void add_coverage(const struct journal *journal, struct buf *out)
+{
+    const struct coverage coverage = coverage_of_run(journal, journal->mem);
+    buf_add_str(out, LABEL_COVERED "\t");
+    coverage_write(&coverage, out);
+    buf_add_u8(out, '\n');
+    if (coverage.options != NULL) {
+        buf_printf(out, "\t%s\n\t%s\n", coverage.options, coverage.yaml);
+    }
+}
+
 void write_remarks(const struct journal *journal, struct buf *out)
 {
     buf_add_slice(out, difference_of_run(journal).lines);
@@ -90,6 +102,9 @@ void write_remarks(const struct journal *journal, struct buf *out)
         } else if (!caveat_is_not_done(caveat->kind)) {
             add_line(LABEL_CAVEAT "\t", caveat->text, out);
         }
+    }
+    if (journal->s->runbook && journal_summary(journal).verdict == VERDICT_PASS) {
+        add_coverage(journal, out);
     }
     add_answer(journal->given, journal->failures.count > 0, out);
 }

@@ -132,7 +132,8 @@ void rules_write_markdown(struct buf *out)
     write_shared_exemptions(&text, out);
     buf_fini(&text);
     buf_add_str(out, "\n## Warnings\n\n"
-                     "A warning is printed with the label `caveat`, and does not fail the run.\n\n"
+                     "A warning is printed with the label `caveat`, or `warning` if it is about a "
+                     "runbook. It does not fail the run.\n\n"
                      "| warning | meaning |\n| --- | --- |\n");
     for (enum caveat_kind i = 0; i < CAVEAT_COUNT; i++) {
         buf_printf(out, "| `%s` | %s |\n", caveat_name(i), caveat_words(i));

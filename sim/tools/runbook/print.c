@@ -9,11 +9,12 @@
 #define REASON_INDENT     4
 #define DIFFERENCES_SHOWN 6
 
-static void add_reason(const struct runbook_table *table, const char *reason, struct buf *out)
+static void add_reason(const struct runbook_table *table, const char *reason, size_t lines,
+                       struct buf *out)
 {
     struct buf text = {.mem = table->mem};
     struct slice rest = slice_str(reason);
-    for (size_t i = 0; i < REASON_LINES && rest.len > 0; i++) {
+    for (size_t i = 0; i < lines && rest.len > 0; i++) {
         buf_clear(&text);
         buf_add_slice(&text, slice_cut(&rest, '\n'));
         const size_t indent = strspn(buf_cstr(&text), " ");
@@ -27,7 +28,7 @@ static void add_bug(const struct runbook_table *table, size_t index, struct buf 
     const struct table_bug *bug = &table->bugs.items[index];
     struct buf text = {.mem = table->mem};
     buf_printf(out, "\n%-*s%s\n", LABEL_COLUMNS, "etcd bug", bug->name);
-    add_reason(table, bug->text, out);
+    add_reason(table, bug->text, REASON_LINES, out);
     ARRAY_EACH (c, table->cases) {
         if (case_has_bug(c, index)) {
             buf_printf(&text, "%s%s", text.len == 0 ? "in: " : ", ", c->name);
@@ -73,9 +74,9 @@ static void add_finding(const struct runbook_table *table, const struct table_ca
     buf_printf(out, " %s%s", first->fingerprint, *first->fingerprint != '\0' ? ": " : "");
     case_write_fault(first, out);
     buf_add_u8(out, '\n');
-    add_reason(table, first->text, out);
+    add_reason(table, first->text, first->rating == RATING_WARNING ? SIZE_MAX : REASON_LINES, out);
     case_write_explanation(first, &text);
-    add_reason(table, buf_cstr(&text), out);
+    add_reason(table, buf_cstr(&text), REASON_LINES, out);
     buf_clear(&text);
     ARRAY_EACH (c, table->cases) {
         if (c != first && cases_are_alike(c, first)) {

@@ -114,15 +114,26 @@ class Warnings(Case):
 class Coverage(Case):
     SCRIPT = on("n1", COUNT, RESTART)
 
+    def test_the_line_to_paste_is_checked_by_the_next_run(self):
+        said = self.table(self.SCRIPT, "--faults=none", *ALONE)
+        self.assertIn("Whether the runbook does its job was not checked", one_line(said))
+        option, = (line.split() for line in said.splitlines() if line.lstrip().startswith("--effect"))
+        said = self.shown(self.SCRIPT, *ALONE, *option)
+        self.assertIn("has the effect {snapshot-count: 77}, and changes nothing else", said)
+        self.assertNotIn("--effect", said.split("covered")[1])
+
+    def test_a_failure_covers_nothing(self):
+        self.assertNotIn("covered", self.shown(self.SCRIPT, "--members=1", code=UNMET))
+
     def test_a_suite_a_campaign_and_a_run_show_the_difference(self):
         (self.dir / "t.sh").write_text(self.SCRIPT)
         (self.dir / "quorate.yaml").write_text(
             "on: sim:etcd\ntests:\n  count: {runbook: sh t.sh, members: 1, faults: none, known: runbook/quorum/stop}\n")
         line = "snapshot-count on n1: 100000 -> 77"
-        self.assertRegex(one_line(self.quorate("test", "--jobs=1")), f"{line}.*covered")
+        self.assertRegex(one_line(self.quorate("test", "--jobs=1")), f"{line}.*effect: {{snapshot-count: 77}}")
         self.assertIn(line.replace(">", "&gt;"), (self.dir / "quorate-results/report/index.html").read_text())
         words = (self.scenario("members: 1"), "--on=sim:etcd", ALONE[1])
-        self.assertRegex(one_line(self.quorate("run", *words, "--", "sh", "t.sh")), f"{line}.*covered")
+        self.assertRegex(one_line(self.quorate("run", *words, "--", "sh", "t.sh")), f"{line}.*--effect snapshot-count=77")
         self.assertIn(line, self.quorate("campaign", *words, "--seeds=1..1", "--jobs=1", "--", "sh", "t.sh"))
 
 

@@ -10,6 +10,8 @@
 #define LABEL_HISTORY   "history"
 #define LABEL_REQUESTS  "requests"
 #define LABEL_REACHED   "reached"
+#define LABEL_CHANGED   "changed"
+#define LABEL_COVERED   "covered"
 #define LABEL_CAVEAT    "caveat"
 #define LABEL_UNCHECKED "unchecked"
 #define LABEL_WARNING   "warning:"

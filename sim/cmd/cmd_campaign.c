@@ -72,6 +72,9 @@ static int list_runs(const struct campaign_command *running, struct campaign *c,
                 "are listed\n",
                 (long long)(run_ns / MS_NS));
     }
+    buf_clear(line);
+    campaign_tell_misfits(c, line);
+    cmd_show(stderr, line);
     for (buf_clear(line); campaign_list_next(c, run_ns, line); buf_clear(line)) {
         if (puts(buf_cstr(line)) < 0) {
             return EXIT_PASS;

@@ -93,6 +93,22 @@ int resultdb_not_run_write(struct resultdb *store, int64_t attempt,
     return resultdb_end_transaction(store, err);
 }
 
+static void take_not_run(const void *ctx, sqlite3_stmt *row)
+{
+    const struct resultdb_not_run_reader *reader = ctx;
+    reader->take(reader->ctx, &(struct resultdb_not_run){resultdb_column_text(row, 0),
+                                                         resultdb_column_text(row, 1)});
+}
+
+int resultdb_not_run_read(struct resultdb *store, const struct resultdb_not_run_reader *reader)
+{
+    return RESULTDB_QUERY(store,
+                          "SELECT iif(test <> '', test || ': ', '') || scenario, min(reason) "
+                          "FROM not_run JOIN attempt USING (attempt) WHERE age = ? "
+                          "GROUP BY 1 ORDER BY 1",
+                          take_not_run, reader, resultdb_int(0));
+}
+
 int resultdb_failure_state_write(struct resultdb *store, int64_t attempt,
                                  const struct resultdb_failure_state *row)
 {

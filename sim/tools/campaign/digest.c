@@ -105,7 +105,7 @@ void campaign_tell_omissions(const struct campaign *c, struct buf *out)
         }
     }
     not_done_sums_write(&c->notes, "note: ", out);
-    not_run_tell_misfits(c, out);
+    campaign_tell_misfits(c, out);
     if (!c->result.has_failure) {
         tell_left_out(shipped, "shipped scenario", "on this server or with these options", reason,
                       out);

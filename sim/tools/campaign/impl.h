@@ -741,9 +741,8 @@ void not_run_add(struct campaign *c, const struct scenario *s, struct position a
                  const char *reasons);
 void not_run_add_misfit(struct campaign *c, const struct scenario *s, struct position at,
                         const char *reason);
-/* These are about the shipped cases that do not fit what is tested. */
+/* Counts the shipped ones. */
 size_t not_run_count_misfits(const struct campaign *c);
-void not_run_tell_misfits(const struct campaign *c, struct buf *out);
 /* Writes the scenarios to the open results file. */
 int not_run_save(const struct campaign *c);
 void not_run_fini(struct campaign *c);

@@ -4,6 +4,7 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "campaign/command_cases.h"
+#include "resultdb/attempts.h"
 #include "rules/verdict.h"
 
 struct merged_test {
@@ -62,10 +63,18 @@ static void write_test(struct resultdb *store, const struct merged_test *test, s
     junit_end(&s, 0, out);
 }
 
+static void add_not_run(void *ctx, const struct resultdb_not_run *row)
+{
+    struct junit_suite *s = ctx;
+    buf_add_str(&s->message, row->reason);
+    junit_add_element(s, "skipped", NULL);
+    junit_add_case(s, slice_str("not run"), row->scenario, 0);
+}
+
 int merged_junit_write(struct resultdb *store, int code, struct slice summary, struct buf *out)
 {
     struct merged_tests all = {.mem = out->mem};
-    const int err = resultdb_tests_merged(store, take_row, &all);
+    int err = resultdb_tests_merged(store, take_row, &all);
     ARRAY_EACH (test, all.list) {
         write_test(store, test, out);
     }
@@ -76,6 +85,9 @@ int merged_junit_write(struct resultdb *store, int code, struct slice summary, s
         junit_add_element(&s, "failure", NULL);
     }
     junit_add_case(&s, slice_str(""), "all shards", 0);
+    if (err == 0) {
+        err = resultdb_not_run_read(store, &(struct resultdb_not_run_reader){add_not_run, &s});
+    }
     junit_end(&s, 0, out);
     return err;
 }

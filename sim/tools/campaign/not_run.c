@@ -77,7 +77,7 @@ static const struct not_run *tell_misfits(const struct campaign *c, const struct
     return entry;
 }
 
-void not_run_tell_misfits(const struct campaign *c, struct buf *out)
+void campaign_tell_misfits(const struct campaign *c, struct buf *out)
 {
     for (size_t i = 0; i < c->not_run.count;) {
         const struct not_run *entry = &c->not_run.items[i];

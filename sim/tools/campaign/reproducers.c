@@ -117,7 +117,10 @@ struct scenario *reproducer_parse(const struct campaign *c, struct slice text, s
     struct buf mistakes = {.mem = c->mem};
     struct scenario *s = NULL;
     size_t count = 0;
-    if (scenario_parse(text, c->parts.items[part].s->path, &s, &mistakes, &count) != 0 ||
+    const struct scenario *own = c->parts.items[part].s;
+    /* The chart is not rendered for the size of an earlier --replicas. */
+    if (scenario_parse(text, own->path, &s, &mistakes, &count) != 0 ||
+        (own->min_replicas != 0 && s->listed_count != own->listed_count) ||
         app_commands_missing(&c->options.apps, s, NULL, &mistakes) > 0 ||
         !reproducer_can_run(c, s)) {
         scenario_free(s);

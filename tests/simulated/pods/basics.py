@@ -123,12 +123,13 @@ class NotRun(ChartCase):
         self.assertEqual(result["runs"], 1)
         self.assertEqual(reasons["chart-late-start.last"], "it needs at least 2 pods, and the chart has 1")
         self.assertIn("--upgrade-from", reasons["chart-upgrade.plain"])
-        skipped = {case.get("name"): case.find("skipped").get("message")
-                   for case in ElementTree.parse("j.xml").iter("testcase") if case.find("skipped") is not None}
-        self.assertEqual(skipped, reasons)
-        self.quorate("merge", "r.db", "-o", "merged.db")
+        self.quorate("merge", "r.db", "-o", "merged.db", "--verdict", "--junit", "merged.xml")
+        for file in "j.xml", "merged.xml":
+            cases = ElementTree.parse(file).iterfind(".//testcase[skipped]")
+            self.assertEqual({case.get("name"): case.find("skipped").get("message") for case in cases}, reasons)
         self.quorate("report", "--db", "merged.db", "--campaign", "-o", "report")
-        for text in self.read("report/index.html"), self.stdout(*words), self.stdout(*words, "--brief"):
+        listing = self.attempt(*words, "--list", code=0).stderr
+        for text in self.read("report/index.html"), self.stdout(*words), self.stdout(*words, "--brief"), listing:
             for name, reason in reasons.items():
                 self.assertIn(name, text)
                 self.assertIn(reason, one_line(text))

@@ -37,6 +37,14 @@ struct resultdb_not_run {
 int resultdb_not_run_write(struct resultdb *store, int64_t attempt,
                            const struct resultdb_not_run *rows, size_t count) MUST_CHECK;
 
+struct resultdb_not_run_reader {
+    void (*take)(void *ctx, const struct resultdb_not_run *row);
+    void *ctx;
+};
+/* Reads those of the last night, each once. Their names begin with that of their test, if any. */
+int resultdb_not_run_read(struct resultdb *store,
+                          const struct resultdb_not_run_reader *reader) MUST_CHECK;
+
 struct resultdb_failure_state {
     const char *scenario;
     const char *identifier;

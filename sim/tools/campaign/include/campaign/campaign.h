@@ -189,6 +189,8 @@ void campaign_become_table(struct campaign *c, struct campaign_sink *sink);
 void campaign_add_gap(struct campaign *c, const struct scenario *s, const char *reason);
 /* Appends the scenarios that cannot run on the platform, with the reasons. */
 void campaign_tell_not_run(const struct campaign *c, struct buf *out);
+/* Appends only the shipped cases that do not fit what is tested (run_misfit). */
+void campaign_tell_misfits(const struct campaign *c, struct buf *out);
 /* Checks the list of unreached probes. Returns ERR_INVALID and appends messages if a line has no
  * reason or names no probe of this program. */
 int campaign_check_unreached(const struct campaign *c, struct buf *mistakes) MUST_CHECK;

@@ -311,6 +311,7 @@ void changes_check(struct reading *r, const struct reading *installed)
 {
     keep_stateful_set(r, installed);
     keep_stores(r, installed);
+    images_check_upgrade(r, installed);
     select_installed_pods(r, installed);
     /* Helm replaces a hook, and does not update it. */
     ARRAY_EACH (o, r->objects) {

@@ -350,3 +350,21 @@ void images_compare_versions(struct reading *r)
                      difference, target->version, image.reference);
     }
 }
+
+/* etcd starts only in a cluster of its own minor version, or of the one before. */
+void images_check_upgrade(struct reading *r, const struct reading *installed)
+{
+    struct reading former = *installed;
+    const struct image before = image_of(&former, installed->container);
+    const struct image now = image_of(r, r->container);
+    const bool is_supported = MINOR(now.version) == MINOR(before.version) ||
+                              MINOR(now.version) == MINOR(before.version) + 1;
+    if (now.version != 0 && before.version != 0 && !is_supported &&
+        !reading_leaves_out(r, "Field", "image")) {
+        reading_omit(r, tree_get(r->container, "image"), MANIFEST_ON_UPGRADE,
+                     "the upgrade from %s to %s skips a minor version of etcd or goes back, which "
+                     "etcd refuses without further steps, and only one binary runs here; to test "
+                     "the rest, pass --leave-out Field/image",
+                     before.reference, now.reference);
+    }
+}

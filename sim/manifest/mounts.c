@@ -50,6 +50,7 @@ static void add_data(struct reading *r, const char *kind, const struct tree *t, 
     const struct data_entries entries = object_entries(r, items == NULL ? object : NULL, true);
     fields_allow(r, t, "name secretName items defaultMode optional", "");
     volume->kind = MANIFEST_FILES;
+    volume->lacks_source |= object == NULL && !field_bool(r, t, "optional", false);
     mode = field_integer(r, t, "defaultMode", MODE_MAX, mode);
     if (is_missing) {
         *ARRAY_PUSH(r->mem, r->missing_secrets) =

@@ -196,6 +196,8 @@ uint16_t container_spec_port(struct reading *r, const struct tree *map, const ch
 void images_resolve(struct reading *r, const struct tree *t, struct manifest_container *c);
 /* Compares the etcd of the image with that under test. */
 void images_compare_versions(struct reading *r);
+/* Names a change of the image's version that etcd may not survive. */
+void images_check_upgrade(struct reading *r, const struct reading *installed);
 void variables_read(struct reading *r, const struct tree *t, struct manifest_container *c);
 /* Returns the value or the field that the `fieldRef` or `resourceFieldRef` of `source` selects. */
 struct manifest_variable variables_downward(struct reading *r, const struct tree *source,

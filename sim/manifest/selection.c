@@ -40,9 +40,8 @@ static void report_none(struct reading *r)
         is_printed ? render_option(r) : given->manifests.items[0], r->objects.count);
 }
 
-void selection_make(struct reading *r)
+static void select_container(struct reading *r, const char *wanted)
 {
-    const char *wanted = r->options->apps.member.container;
     struct text_list best = {0};
     int most = 0;
     for (size_t i = 0; i < r->objects.count; i++) {
@@ -77,6 +76,8 @@ void selection_make(struct reading *r)
     r->current = r->set;
     if (best.count == 0) {
         report_none(r);
+    } else if (wanted != NULL && most == 0 && r->is_earlier) {
+        select_container(r, NULL); /* --container has the name of the new release */
     } else if (wanted != NULL && most == 0) {
         r->lacks_container = r->error == NULL;
         reading_fail(r, NULL, "--container %s matches none of %s", wanted,
@@ -86,4 +87,9 @@ void selection_make(struct reading *r)
                      "it is not clear which container runs etcd; pass --container %s",
                      text_list_join(best, " or ", r->mem));
     }
+}
+
+void selection_make(struct reading *r)
+{
+    select_container(r, r->options->apps.member.container);
 }

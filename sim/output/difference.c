@@ -7,6 +7,7 @@
 #include "impl.h"
 #include "journal/member_sets.h"
 #include "journal/runbook.h"
+#include "upgrade.h"
 
 #define JSON_KEYS_MAX 100
 
@@ -115,6 +116,7 @@ static void write_json(const struct run_differences *d, struct buf *out)
     struct json j;
     json_init(&j, out);
     json_object(&j);
+    upgrade_json(d->journal, &j);
     json_key(&j, "changes");
     size_t further_keys = add_changes(d, &d->made, false, &j);
     json_key(&j, "side_effects");
@@ -168,7 +170,9 @@ void difference_pack(const struct journal *journal, struct buf *out)
         return;
     }
     if (!has_before || !has_after) {
-        buf_printf(out, "0\n0\n\n" LABEL_CHANGED "\tunknown, because %s\n",
+        buf_add_str(out, "0\n0\n\n");
+        upgrade_write_lines(journal, out);
+        buf_printf(out, LABEL_CHANGED "\tunknown, because %s\n",
                    has_before ? "the run has ended before the cluster was read again"
                               : "the cluster was not whole at any time before");
         return;
@@ -179,11 +183,16 @@ void difference_pack(const struct journal *journal, struct buf *out)
     if (states->rebooted.is_taken) {
         d.rebooted = difference_of(journal, &states->after, &states->rebooted);
     }
-    const uint64_t shape = hash_difference(hash_difference(0, &d.made), &d.rebooted) | 1;
+    struct buf upgrade = {.mem = journal->mem};
+    upgrade_write_lines(journal, &upgrade);
+    const uint64_t first = upgrade.len > 0 ? hash_text(0, buf_cstr(&upgrade)) : 0;
+    const uint64_t shape = hash_difference(hash_difference(first, &d.made), &d.rebooted) | 1;
     buf_printf(out, "%llu\n%llu\n", (unsigned long long)shape,
                (unsigned long long)unread_members(&d.made));
     write_json(&d, out);
     buf_add_u8(out, '\n');
+    buf_add_slice(out, buf_slice(&upgrade));
+    buf_fini(&upgrade);
     difference_write_lines(&d, out);
 }
 

@@ -292,8 +292,8 @@ static void add_gap(struct block *b, const struct state_gap *gap)
         }
         topics |= 1U << other->topic;
     }
-    ADD_LINE(b, "%s%s%s: %s", buf_cstr(&hidden), members != 0 ? " of " : "", names(b, members),
-             gap->why);
+    ADD_LINE(b, "%s%s%s: %s", buf_cstr(&hidden), members != 0 ? " of " : "",
+             members != 0 ? names(b, members) : "", gap->why);
 }
 
 static void add_gaps(struct block *b)

@@ -89,8 +89,19 @@ void phase_await_pods(const struct phase_host *host)
                                                 (long long)(waited_ns / SEC_NS)))) {
         rule_held(journal, RULE_POD_SERVES);
         journal->pods->have_all_served = true;
-        pods_note_late_recovery(t->pods);
+        if (pods_check_rollout(t->pods)) {
+            pods_note_late_recovery(t->pods);
+        }
         pods_check_client_urls(t->pods);
+    }
+}
+
+/* Notes whose etcd has started without its data since the upgrade. */
+static void note_lost_data(const struct timeline *t)
+{
+    struct pod_upgrade *upgrade = &t->journal->pods->upgrade;
+    for (size_t i = 0; i < t->member_count && upgrade->is_applied; i++) {
+        upgrade->lost_data |= t->members[i].loaded_ns >= upgrade->began_ns ? bit(i) : 0;
     }
 }
 
@@ -100,6 +111,7 @@ void phase_count_clusters(const struct phase_host *host)
     if (host->timeline->pods == NULL) {
         return;
     }
+    note_lost_data(host->timeline);
     const struct epoch *second = journal_second_cluster(journal);
     bool has_served = false;
     for (size_t i = 0; i < journal->epochs.count; i++) {

@@ -106,7 +106,10 @@ void controller_wake(struct pods *pods);
 bool pods_upgrade(struct pods *pods, uint64_t replicas);
 /* With a chart, this upgrades the release. */
 void pods_set_replicas(struct pods *pods, uint64_t replicas);
-/* Lets the pod's next container read the present ConfigMaps and Secrets. It keeps its template. */
+/* Returns the pod's own template with the present ConfigMaps and Secrets. Returns NULL and sets
+ * `why` if they do not fit together. */
+const struct manifest *pod_present_manifest(const struct pod *pod, const char **why);
+/* Lets the pod's next container start from that manifest. */
 void pod_refresh_manifest(struct pod *pod);
 
 /* omissions.c */

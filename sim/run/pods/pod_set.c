@@ -78,24 +78,30 @@ static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
     return true;
 }
 
+const struct manifest *pod_present_manifest(const struct pod *pod, const char **why)
+{
+    const struct pods *pods = pod->t->pods;
+    const uint64_t template_hash = pod->manifest->template_hash;
+    if (template_hash == pods->manifest->template_hash) {
+        return pods->manifest;
+    }
+    return chart_outdated_pod(pods->chart, release_of_case(pod->t->s), pods->manifest->replicas,
+                              template_hash, pod->t->mem, why);
+}
+
 void pod_refresh_manifest(struct pod *pod)
 {
     struct pods *pods = pod->t->pods;
-    const uint64_t template_hash = pod->manifest->template_hash;
-    if (template_hash == pods->manifest->template_hash) {
-        pod->manifest = pods->manifest;
-        return;
-    }
     const char *why = NULL;
-    const struct manifest *outdated =
-        chart_outdated_pod(pods->chart, release_of_case(pod->t->s), pods->manifest->replicas,
-                           template_hash, pod->t->mem, &why);
-    if (outdated == NULL) {
+    const struct manifest *present = pod_present_manifest(pod, &why);
+    if (present == NULL) {
         pods_omit(pods, "upgrade", why);
         return;
     }
-    pod->manifest = outdated;
-    pods_meet_in(pods, outdated, MANIFEST_ON_UPGRADE);
+    pod->manifest = present;
+    if (present != pods->manifest) {
+        pods_meet_in(pods, present, MANIFEST_ON_UPGRADE);
+    }
 }
 
 static void announce_replicas(struct pods *pods)

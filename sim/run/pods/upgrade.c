@@ -1,6 +1,11 @@
 /* The step `upgrade`. It applies the chart's manifest, waits for the rollout, and then restarts the
  * pods that have yet to meet what it has changed. */
+#include "base/text.h"
+#include "cluster/states.h"
 #include "impl.h"
+#include "journal/member_sets.h"
+#include "journal/rule_results.h"
+#include "pods/container.h"
 
 #define LOOK_NS (100 * MS_NS)
 /* After this time the running containers have the new files of their ConfigMaps and Secrets. */
@@ -33,6 +38,11 @@ static void finish(struct upgrade *u)
 {
     struct timeline *t = u->pods->t;
     u->record->finished_ns = journal_now(t->journal);
+    EACH_MEMBER (i, u->pods->replicas) {
+        if (u->pods->all[i].manifest->template_hash != u->pods->manifest->template_hash) {
+            u->record->outdated |= bit(i);
+        }
+    }
     t->journal->steps[u->step].got = "";
     step_finish(t, u->step);
 }
@@ -70,8 +80,9 @@ static void look(struct engine_event *event)
     if (t->journal->phase != RUN_TIMELINE) {
         return;
     }
+    record->replaced = replaced_pods(u);
     if (pods_are_ready(t, pods->replicas)) {
-        const uint64_t left = pods->replicas & ~replaced_pods(u);
+        const uint64_t left = pods->replicas & ~record->replaced;
         if (left == 0 || !record->changes_objects) {
             finish(u);
             return;
@@ -90,6 +101,7 @@ void upgrade_begin(struct timeline *t, size_t step)
     if (!pods_upgrade(pods, pods->replicas)) {
         return;
     }
+    cluster_read_state_before(&t->cluster);
     struct upgrade *u = mem_alloc(t->mem, sizeof(*u));
     *u = (struct upgrade){.pods = pods, .record = &t->journal->pods->upgrade, .step = step};
     *u->record = (struct pod_upgrade){
@@ -100,10 +112,32 @@ void upgrade_begin(struct timeline *t, size_t step)
         .changes_objects = pods->manifest->objects_hash != before->objects_hash};
     for (size_t i = 0; i < t->member_count; i++) {
         u->generations[i] = pods->all[i].generation;
+        u->record->had_no_claim |= pod_has_data_in_no_claim(&pods->all[i]) ? bit(i) : 0;
+    }
+    if (strcmp(before->image, pods->manifest->image) != 0) {
+        u->record->image_before = text_copy(t->journal->mem, before->image);
+        u->record->image_after = text_copy(t->journal->mem, pods->manifest->image);
     }
     if (!u->record->changes_template) {
         tell(u, "leaves the pod template as it is, so it replaces no pod");
     }
     t->journal->steps[step].got = "the rollout had not finished when the run ended";
     pods_schedule(t, &u->look, LOOK_NS, look);
+}
+
+bool pods_check_rollout(const struct pods *pods)
+{
+    struct journal *journal = pods->t->journal;
+    const struct pod_upgrade *record = &journal->pods->upgrade;
+    if (!record->is_applied || record->finished_ns != NEVER_NS || pods->given_up_ns == 0 ||
+        pods_are_ready(pods->t, pods->replicas)) {
+        return true;
+    }
+    rule_broken(journal, RULE_POD_UPGRADE,
+                (struct breach){.what = "the rollout of the upgrade does not finish",
+                                .why = "all pods serve, but not all stay ready for minReadySeconds",
+                                .details = "let the readiness probe pass for as long as the member "
+                                           "serves",
+                                .place = "rollout"});
+    return false;
 }

@@ -7,6 +7,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "cluster/scripts.h"
+#include "impl.h"
 #include "pod_files.h"
 
 #define UPDATE_NS MIN_NS /* the kubelet's sync period */
@@ -35,16 +36,14 @@ static void provide_files(struct pod *pod, const struct manifest_volume *own)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
-    const struct manifest_volume *newest = find_volume(pod->t->pods->manifest, own->name);
     struct volume volume = {.name = own->name,
                             .permissions = 0755,
                             .is_in_memory = true,
                             .has_given_files = true,
                             .group = pod->manifest->fs_group};
-    newest = newest != NULL && newest->kind == MANIFEST_FILES ? newest : own;
     *ARRAY_PUSH(mem, volume.files) =
         (struct volume_file){FILES_LINK, slice_str(FILES_DIRECTORY), S_IFLNK | ACCESSPERMS};
-    ARRAY_EACH (file, newest->files) {
+    ARRAY_EACH (file, own->files) {
         const char *top = mem_strdup(mem, file->path, strcspn(file->path, "/"));
         const struct slice bytes = file->field != POD_FIELD_NONE
                                        ? slice_str(pod_field_value(pod, file->field))
@@ -99,11 +98,17 @@ static void provide(struct pod *pod, const struct manifest_volume *own)
     machine_provide_volume(pod->m->host, &volume);
 }
 
+/* The pod keeps the files of a ConfigMap or Secret that the upgrade has deleted. */
 static void on_update(struct engine_event *event)
 {
     struct pod *pod = container_of(event, struct pod_files, update)->pod;
-    ARRAY_EACH (volume, pod->manifest->volumes) {
-        if (volume->kind == MANIFEST_FILES && pod->state == POD_RUNS) {
+    const char *why = NULL;
+    const struct manifest *present = pod_present_manifest(pod, &why);
+    if (present == NULL || pod->state != POD_RUNS) {
+        return;
+    }
+    ARRAY_EACH (volume, present->volumes) {
+        if (volume->kind == MANIFEST_FILES && !volume->lacks_source) {
             provide_files(pod, volume);
         }
     }
@@ -148,6 +153,22 @@ const char *pod_data_loss(const struct pod *pod)
     return pod->files != NULL ? pod->files->loss : NULL;
 }
 
+static const struct manifest_volume *find_data_volume(const struct pod *pod)
+{
+    const char *path = text_printf(pod->t->journal->mem, "%s/member", pod->m->data);
+    const char *name = machine_volume_at(pod->m->host, path);
+    return name != NULL ? find_volume(pod->manifest, name) : NULL;
+}
+
+bool pod_has_data_in_no_claim(const struct pod *pod)
+{
+    if (pod->state != POD_RUNS || !pod->m->view->running) {
+        return false;
+    }
+    const struct manifest_volume *volume = find_data_volume(pod);
+    return volume == NULL || volume->kind != MANIFEST_CLAIM;
+}
+
 /* Notes where the container's etcd has its data, while its mounts still tell. */
 static void locate_data(struct pod *pod)
 {
@@ -156,11 +177,9 @@ static void locate_data(struct pod *pod)
     if (m->data_id == 0) {
         files->has_data = false;
     } else if (m->view->ever_started && m->started_ns >= MAX(files->located_ns, m->loaded_ns)) {
-        const char *name =
-            machine_volume_at(m->host, text_printf(pod->t->journal->mem, "%s/member", m->data));
         files->located_ns = m->started_ns + 1;
         files->has_data = true;
-        files->data_volume = name != NULL ? find_volume(pod->manifest, name) : NULL;
+        files->data_volume = find_data_volume(pod);
         if (files->data_volume == NULL ||
             (files->data_volume->kind == MANIFEST_MEMORY && !member_has_wal(m))) {
             lose_data(pod);

@@ -1,8 +1,10 @@
-/* The keys that the warm-up puts for a runbook, so that there is data which a script can lose. */
+/* The keys that the warm-up puts for a runbook or an upgrade, so that there is data which a script
+ * can lose. */
 #include "impl.h"
 
 #include "base/macros.h"
 #include "base/text.h"
+#include "scenario/upgrade.h"
 
 static const struct {
     const char *key;
@@ -43,7 +45,8 @@ static void put_next(struct timeline *t)
 
 bool first_keys_put(struct timeline *t)
 {
-    if (!t->s->puts_first_keys || t->first_key_count == COUNT(keys)) {
+    const bool is_wanted = t->s->puts_first_keys || scenario_has_upgrade(t->s);
+    if (!is_wanted || t->first_key_count == COUNT(keys)) {
         return true;
     }
     if (!t->warm_up_puts) {

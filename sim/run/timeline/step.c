@@ -10,6 +10,7 @@
 #include "journal/rule_results.h"
 #include "scenario/optional_step.h"
 #include "scenario/stated_time.h"
+#include "scenario/upgrade.h"
 
 /* How long a timeline without `until` waits for a member that it stops, and for any other step,
  * beyond the times that its file states. */
@@ -422,7 +423,7 @@ void step_fire(struct timeline *t, size_t index)
         t->s->steps[index].action.kind != ACTION_CALL) {
         watch_next(t, index + 1);
     }
-    if (t->runbook != NULL) {
+    if (t->runbook != NULL || scenario_has_upgrade(t->s)) {
         cluster_keep_whole_state(&t->cluster);
     }
     action_do(t, index);

@@ -3,6 +3,7 @@
 #include "base/each.h"
 #include "base/probe.h"
 #include "holdings.h"
+#include "manifest/chart.h"
 #include "rules/table.h"
 #include "storing.h"
 
@@ -365,6 +366,7 @@ int campaign_go(struct campaign *c, struct buf *why)
         return ERR_INVALID;
     }
     ASSERT(c->parts.count > 0 && c->begun == 0);
+    chart_warn_of_unused_options(c->options.apps.member.chart);
     order_make_round(c);
     shard_identify(c);
     for (size_t i = 0; i < c->parts.count; i++) {

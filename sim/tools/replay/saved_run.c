@@ -13,6 +13,7 @@
 #include "manifest/pod_fit.h"
 #include "messages/user_files.h"
 #include "scenario/printed_command.h"
+#include "scenario/upgrade.h"
 #include "shipped/shipped.h"
 
 #define SEEDS_LEAST 200
@@ -225,6 +226,8 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
     if (app_commands_missing(&given->apps, kept->s, NULL, &text) > 0 ||
         (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps)) ||
         (members_are_pods(&stored->apps.member) && !members_are_pods(&given->apps.member)) ||
+        (scenario_has_upgrade(kept->s) && stored->apps.member.upgrade_from != NULL &&
+         given->apps.member.upgrade_from == NULL) ||
         (stored->apps.host_files.count > 0 && given->apps.host_files.count == 0)) {
         buf_clear(&text);
         run_inputs_write(stored, RUN_INPUTS_APPS, &text);

@@ -45,7 +45,13 @@ struct pod_upgrade {
     int64_t finished_ns;   /* NEVER_NS: the timeline has ended before */
     bool changes_template; /* of the pods */
     bool changes_objects;  /* any that the pods use, also the StatefulSet */
-    uint64_t restarted;    /* the pods that the rollout has left, and that the step has deleted */
+    uint64_t replaced;     /* by a new pod, until it finished */
+    uint64_t restarted;    /* the pods that the rollout has left, and that the step deletes */
+    uint64_t outdated;     /* they have the former template when it has finished */
+    /* In the end: the pods whose etcd has since started without its data,
+     * and those that had it in no claim when the upgrade began. */
+    uint64_t lost_data;
+    uint64_t had_no_claim;
     /* The images of etcd's container, if the upgrade changes it; the same binary ran for both. */
     const char *image_before;
     const char *image_after;

@@ -39,6 +39,8 @@ void chart_name_pods(const struct chart *chart, struct scenario **cases);
 bool chart_has_named(const struct chart *chart, const struct scenario *s);
 /* Renders the manifests that runs of this case can ask for. `chart` may be NULL. */
 void chart_prepare(struct chart *chart, const struct scenario *s);
+/* To be called when all cases of a campaign are prepared. `chart` may be NULL. */
+void chart_warn_of_unused_options(struct chart *chart);
 
 /* Returns why the step `upgrade` has nothing to apply, as a sentence; NULL: it has. `chart` may be
  * NULL. */

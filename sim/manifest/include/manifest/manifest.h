@@ -53,6 +53,7 @@ struct manifest_volume {
     enum manifest_volume_kind kind;
     bool is_file_system; /* it is provisioned for a claim, and begins with lost+found */
     ARRAY(struct manifest_file) files;
+    bool lacks_source; /* a ConfigMap or Secret that is not optional */
 };
 
 struct manifest_mount {

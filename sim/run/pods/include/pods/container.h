@@ -17,6 +17,8 @@ const struct app_image *container_image(const struct pod *pod,
 void pod_drop_volumes(struct pod *pod, bool with_claims);
 /* To be called when pods->manifest has changed. The pod gets its files a minute later. */
 void pod_update_volumes(struct pod *pod);
+/* True if its etcd runs with data that the deletion of the pod would lose. */
+bool pod_has_data_in_no_claim(const struct pod *pod);
 /* Returns why the chart has made the pod lose etcd's data; NULL: it has not. */
 const char *pod_data_loss(const struct pod *pod);
 

@@ -168,6 +168,11 @@ void pods_look(struct pods *pods);
  */
 void pods_check_slow_starts(const struct pods *pods);
 
+/* upgrade.c */
+/* To be called if all pods serve in the end. Breaks the rule `pod/upgrade` and returns false if the
+ * timeline has given up on a rollout that is still not over. */
+bool pods_check_rollout(const struct pods *pods);
+
 /* client_urls.c */
 /* Warns of the members whose advertised client URLs lead to no etcd. */
 void pods_check_client_urls(const struct pods *pods);

@@ -13,6 +13,8 @@ struct state_comparison {
 };
 
 /* difference.c */
+/* Both may be NULL. */
+bool difference_are_equal(const char *a, const char *b);
 /* Adds the change, or its members to an equal one. Changes come in the order of their names. */
 void difference_add(struct state_comparison *c, struct state_change change);
 

@@ -2,7 +2,7 @@
 #include "base/text.h"
 #include "comparison.h"
 
-static bool are_equal(const char *a, const char *b)
+bool difference_are_equal(const char *a, const char *b)
 {
     return a != NULL && b != NULL ? strcmp(a, b) == 0 : a == b;
 }
@@ -20,7 +20,8 @@ void difference_add(struct state_comparison *c, struct state_change change)
             break;
         }
         if (earlier->members != 0 && earlier->side_effect == change.side_effect &&
-            are_equal(earlier->before, change.before) && are_equal(earlier->after, change.after)) {
+            difference_are_equal(earlier->before, change.before) &&
+            difference_are_equal(earlier->after, change.after)) {
             earlier->members |= change.members;
             return;
         }
@@ -30,8 +31,8 @@ void difference_add(struct state_comparison *c, struct state_change change)
 
 static bool has_other_version(const struct state_comparison *c, size_t member)
 {
-    return !are_equal(value_of(state_find(c->before, TOPIC_VERSIONS, "version", member)),
-                      value_of(state_find(c->after, TOPIC_VERSIONS, "version", member)));
+    return !difference_are_equal(value_of(state_find(c->before, TOPIC_VERSIONS, "version", member)),
+                                 value_of(state_find(c->after, TOPIC_VERSIONS, "version", member)));
 }
 
 static bool is_hidden(const struct state_comparison *c, const struct state_fact *fact)
@@ -49,7 +50,8 @@ static bool is_same_setting(const struct state_fact *old, const struct state_fac
         return true;
     }
     if (old != NULL && new != NULL) {
-        return old->unadded != NULL && (new->is_default || are_equal(old->unadded, new->value));
+        return old->unadded != NULL &&
+               (new->is_default || difference_are_equal(old->unadded, new->value));
     }
     /* The many defaults of a new member, or of a new version's settings, would bury all else. */
     return any->is_default;
@@ -89,7 +91,7 @@ static void compare(struct state_comparison *c, const struct state_fact *old,
                     const struct state_fact *new)
 {
     const struct state_fact *any = old != NULL ? old : new;
-    if (are_equal(value_of(old), value_of(new)) || is_hidden(c, any) ||
+    if (difference_are_equal(value_of(old), value_of(new)) || is_hidden(c, any) ||
         (any->topic == TOPIC_SETTINGS && is_same_setting(old, new))) {
         return;
     }

@@ -101,8 +101,7 @@ static void add_change(struct key_comparison *k, const struct state_fact *old, c
 {
     struct state_comparison *c = k->c;
     const struct scenario *s = c->journal->s;
-    /* A member can only gain a key that it has lacked. */
-    if (old->value == NULL || is_explained(k, old->name, old, value)) {
+    if (is_explained(k, old->name, old, value)) {
         return;
     }
     if (s->app_count > scenario_tool_count(s)) {
@@ -135,7 +134,11 @@ static void compare_key(struct key_comparison *k, const struct state_fact *old,
     uint64_t differing = 0;
     for (size_t i = 0; i < count && facts[i].member != STATE_CLUSTER; i++) {
         differing |= bit(facts[i].member);
-        add_change(k, old, facts[i].value, bit(facts[i].member));
+        const struct state_fact *own =
+            state_find(k->c->before, TOPIC_KEYS, old->name, facts[i].member);
+        if (own == NULL || !difference_are_equal(own->value, facts[i].value)) {
+            add_change(k, old, facts[i].value, bit(facts[i].member));
+        }
     }
     add_change(k, old, common, differing != 0 ? k->c->after->keys_of & ~differing : 0);
 }
@@ -151,33 +154,38 @@ static size_t count_facts(const struct cluster_state *state, size_t first, const
     return end - first;
 }
 
-static void compare_all(struct key_comparison *k)
+/* Counts the new keys from *at up to this one; with NULL, up to the end. */
+static void pass_new_keys(struct key_comparison *k, size_t *at, const char *name)
 {
-    const struct cluster_state *before = k->c->before;
     const struct cluster_state *after = k->c->after;
-    size_t at = 0;
-    for (size_t i = 0; i <= before->facts.count; i++) {
-        const struct state_fact *old = i < before->facts.count ? &before->facts.items[i] : NULL;
-        if (old != NULL && old->topic != TOPIC_KEYS) {
+    while (*at < after->facts.count && after->facts.items[*at].topic <= TOPIC_KEYS) {
+        const struct state_fact *new = &after->facts.items[*at];
+        if (new->topic != TOPIC_KEYS) {
+            ++*at;
             continue;
         }
-        while (at < after->facts.count &&
-               (old == NULL || after->facts.items[at].topic < TOPIC_KEYS ||
-                (after->facts.items[at].topic == TOPIC_KEYS &&
-                 strcmp(after->facts.items[at].name, old->name) < 0))) {
-            const struct state_fact *new = &after->facts.items[at];
-            const size_t count = new->topic == TOPIC_KEYS ? count_facts(after, at, new->name) : 1;
-            if (new->topic == TOPIC_KEYS) {
-                compare_key(k, NULL, new, count);
-            }
-            at += count;
+        if (name != NULL && strcmp(new->name, name) >= 0) {
+            return;
         }
-        if (old != NULL) {
+        const size_t count = count_facts(after, *at, new->name);
+        compare_key(k, NULL, new, count);
+        *at += count;
+    }
+}
+
+static void compare_all(struct key_comparison *k)
+{
+    const struct cluster_state *after = k->c->after;
+    size_t at = 0;
+    ARRAY_EACH (old, k->c->before->facts) {
+        if (old->topic == TOPIC_KEYS && old->member == STATE_CLUSTER) {
+            pass_new_keys(k, &at, old->name);
             const size_t count = count_facts(after, at, old->name);
             compare_key(k, old, count > 0 ? &after->facts.items[at] : NULL, count);
             at += count;
         }
     }
+    pass_new_keys(k, &at, NULL);
 }
 
 void difference_add_keys(struct state_comparison *c)

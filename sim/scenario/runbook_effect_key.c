@@ -72,7 +72,8 @@ static const char *value_beside(const char *text, const char *other)
     return strncmp(text, other, len) == 0 ? text + len : NULL;
 }
 
-static void add_values(struct text_list *values, const char *name, const char *value, struct mem *mem)
+static void add_values(struct text_list *values, const char *name, const char *value,
+                       struct mem *mem)
 {
     const char separator = runbook_effect_takes_list(slice_str(name)) ? ',' : '\0';
     struct slice rest = slice_str(value);

@@ -99,7 +99,7 @@ struct explanation {
 
 /* `reboot_mends` is true if the finding is gone after the reboots. */
 struct explanation effect_explain(const struct comparison *c, const struct finding *f,
-                                   bool reboot_mends);
+                                  bool reboot_mends);
 
 /* backups.c: returns the place of the fresh backup that the runbook has taken; NULL: it has none.
  */

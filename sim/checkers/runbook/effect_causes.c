@@ -261,7 +261,7 @@ static struct explanation explain_lost_backup(const struct comparison *c, const 
 }
 
 struct explanation effect_explain(const struct comparison *c, const struct finding *f,
-                                   bool reboot_mends)
+                                  bool reboot_mends)
 {
     struct finding own = *f;
     switch (f->topic) {

@@ -39,7 +39,8 @@ static void add_given(struct state_reading *r, const struct machine *of_operator
         }
         for (size_t i = 0; i < cluster->member_count; i++) {
             const struct machine *machine = cluster->members[i].host;
-            if (machine != NULL && (of_operator == NULL || machine_shows_installed(machine, path))) {
+            if (machine != NULL &&
+                (of_operator == NULL || machine_shows_installed(machine, path))) {
                 add_backup(r, i, path, snapshot->content);
             }
         }

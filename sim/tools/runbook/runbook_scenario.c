@@ -306,11 +306,11 @@ static const char *why_unfit(const struct scenario *s)
     return s->runbook ? NULL : "has `runbook: false`";
 }
 
-/* True if the scenario has its own data, or something in it may expect certain keys or revisions.
+/* True if the scenario has its own keys, or something in it may expect certain keys or revisions.
  */
 static bool may_count_on_keys(const struct scenario *s)
 {
-    bool may = s->data.given || s->app_count > 0;
+    bool may = s->data.readable || s->app_count > 0;
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;
         const struct step_expect *expect = &s->steps[i].expect;

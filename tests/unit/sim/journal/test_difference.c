@@ -65,6 +65,7 @@ static void test_a_key_that_only_one_member_lacks_is_a_change_of_that_member(voi
     assert_int_equal(changes[0].count, 2);
     assert_int_equal(changes[1].members, bit(2));
     assert_null(changes[1].after);
+    assert_int_equal(difference_of(journal, &after, &after).changes.count, 0);
 }
 
 static void test_a_key_may_go_only_with_a_lease_that_can_have_expired(void **state)

@@ -94,7 +94,8 @@ static void test_a_key_counts_only_as_its_version_spells_it(void **state)
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct etcd_setting *found =
             etcd_setting_of_key(cases[i].key, etcd_version_number(cases[i].version));
-        assert_ptr_equal(found, cases[i].setting != NULL ? etcd_setting_find(cases[i].setting) : NULL);
+        assert_ptr_equal(found,
+                         cases[i].setting != NULL ? etcd_setting_find(cases[i].setting) : NULL);
     }
 }
 

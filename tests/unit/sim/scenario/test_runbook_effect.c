@@ -35,7 +35,8 @@ static void test_each_name_is_read(void **state)
     assert_int_equal(e.learners, 0x10);
     assert_int_equal(e.voters, 4);
     assert_int_equal(e.certificates, 1U << CERTIFICATE_PEER);
-    assert_int_equal(e.certificates_in_use, 1U << CERTIFICATE_CLIENT_CA | 1U << CERTIFICATE_PEER_CA);
+    assert_int_equal(e.certificates_in_use,
+                     1U << CERTIFICATE_CLIENT_CA | 1U << CERTIFICATE_PEER_CA);
     assert_true(e.lets_revision_go_back && e.backups.items[0].is_anywhere);
     assert_int_equal(e.backups.items[1].member, 1);
     assert_string_equal(e.backups.items[1].path, "/b");
@@ -66,7 +67,8 @@ static void test_a_setting_has_the_spellings_of_a_flag(void **state)
 static void test_each_mistake_is_named_at_its_place(void **state)
 {
     static const char *const rows[][2] = {
-        {WITH("{voters: 3, vesion: 3.5}"), "6:31: an effect has no name \"vesion\"; did you mean `version`?"},
+        {WITH("{voters: 3, vesion: 3.5}"),
+         "6:31: an effect has no name \"vesion\"; did you mean `version`?"},
         {WITH("{quota-backend-byte: 1}"), "did you mean `quota-backend-bytes`?"},
         {WITH("{colour: red}"), "it has the flags of etcd, and version, add"},
         {WITH("{version: 3}"), "such as 3.5.30"},

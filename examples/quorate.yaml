@@ -7,11 +7,15 @@ tests:
   counter: {scenarios: [controlled], command: [pytest, -q, control/test_counter.py, -k, not naive]}
   chart: {scenarios: [chart-basics], render: charts/render careful}
   # Without `faults`, a runbook gets all of them, which takes minutes.
-  restart: {runbook: runbooks/restart-careful.sh, faults: none}
+  restart: {runbook: runbooks/restart-careful.sh, effect: none, faults: none}
   grow:
     runbook: runbooks/grow-careful.sh
+    effect: {add: [n2, n3]}
     members: 1
-    spares: 2
     faults: fail-start
     known: member-change-not-stored
-  replace: {runbook: runbooks/replace-careful.sh, faults: fail-start, known: member-change-not-stored}
+  replace:
+    runbook: runbooks/replace-careful.sh
+    effect: {remove: n3, add: n3}
+    faults: fail-start
+    known: member-change-not-stored

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Grows a cluster from n1 to three members. It works if nothing goes wrong, but n2 counts for the
 # quorum from the moment it is added, and the cluster is down until n2 has started.
+# Test it with --members 1 --effect add=n2,n3
 set -e
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379
 

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Regains a lost quorum on n1, for `--from lost-quorum`, and adds n2 and n3 again. Forcing a new
-# cluster gives up all that only the other members had, so it is done only while they have no data.
+# Regains a lost quorum on n1, and adds n2 and n3 again. Forcing a new cluster gives up all that
+# only the other members had, so it is done only while they have no data.
+# Test it with --from lost-quorum --effect voters=3
 set -eu
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379
 drop_in=/run/systemd/system/etcd.service.d/force.conf

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Regains a lost quorum on n1, for `--from lost-quorum`. It leaves force-new-cluster in the settings,
-# so the next start of n1 throws the other members out again.
+# Regains a lost quorum on n1. It leaves force-new-cluster in the settings, so the next start of n1
+# throws the other members out again.
+# Test it with --from lost-quorum --effect voters=3
 set -eu
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379
 

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Rebuilds n3 with an empty data directory. Its data is deleted only once it is no member any more.
+# Test it with --effect remove=n3,add=n3
 set -eu
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379
 host=10.0.0.3

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Rebuilds n3 with an empty data directory. It goes on after any error, and always reports success.
+# Test it with --effect remove=n3,add=n3
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379
 host=10.0.0.3
 

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Restarts one member after the other, each only while all others are healthy.
+# Test it with --effect none
 set -eu
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
 # shellcheck source=examples/runbooks/careful.sh

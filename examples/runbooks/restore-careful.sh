@@ -2,6 +2,7 @@
 # Restores all members from one file: restore-careful.sh [BACKUP [TOKEN]]
 # Each restored directory has a file with the name of the token, so a second run does only what is
 # missing. To restore the same backup once more, pass a new token.
+# Test it with --from lost-data --effect revision=any
 # shellcheck disable=SC2029 # the variables are meant to expand here
 set -eu
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379

@@ -1,6 +1,7 @@
 #!/bin/sh
 # upgrade-careful.sh NEW_ETCD: upgrades one member after the other, each only while all others are
 # healthy. It skips the members that serve with the new version, so it can be run again.
+# Test it with --effect version=NEW_VERSION
 set -eu
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
 # shellcheck source=examples/runbooks/careful.sh

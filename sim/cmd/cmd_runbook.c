@@ -68,7 +68,9 @@ static const struct option options[] = {
     {.name = "--spares",
      .value = "N|LIST",
      .at = CLUSTER(spares),
-     .text = "further machines, on which etcd is installed and does not run (default: none)"},
+     .text = "further machines, on which etcd is installed and does not run (default: those that "
+             "--effect "
+             "lets join by name)"},
     {.name = "--data-dir",
      .value = "PATH",
      .at = CLUSTER(data_dir),
@@ -186,7 +188,8 @@ const struct command command_runbook = {
         "  slow-start     lets that start take 10s, as with a large database\n"
         "  crash          kills a voter after the command, for 15s\n\n"
         "Without a fault the script has to exit with 0. After a success, each voter has to\n"
-        "accept a put, and each member has to return from a reboot. --from takes:\n\n"
+        "accept a put, and each member has to return from a reboot. With --effect, what it\n"
+        "names has to be true of every member, and nothing else may change. --from takes:\n\n"
         "  empty          no machine has settings or data\n"
         "  lost-member    the last member is down, and its data is gone\n"
         "  lost-machine   the machine of the last member is unreachable; there is a spare\n"
@@ -199,8 +202,9 @@ const struct command command_runbook = {
         "--members and --spares, and may have steps of its own.",
     .options = options,
     .exits = exits_of_verdicts,
-    .examples = "quorate runbook -- ./rolling-restart.sh\n"
-                "quorate runbook --from lost-quorum -- ./recover.sh\n"
-                "quorate runbook --members 1 --spares 2 -- ./grow.sh\n"
-                "quorate runbook --members a=10.1.0.5,b=10.1.0.6,c=10.1.0.7 -- ./replace.sh c",
+    .examples = "quorate runbook --effect none -- ./rolling-restart.sh\n"
+                "quorate runbook --effect version=3.5.30 -- ./upgrade.sh\n"
+                "quorate runbook --from lost-quorum --effect voters=3 -- ./recover.sh\n"
+                "quorate runbook --members 1 --effect add=n2,n3 -- ./grow.sh\n"
+                "quorate runbook --members a,b,c --effect remove=c,add=d -- ./replace.sh",
     .run = run};

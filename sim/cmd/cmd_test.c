@@ -206,7 +206,7 @@ const struct command command_test = {
             "    failover: {scenarios: [failover.yaml], seeds: 1..50}\n"
             "    worker: {scenarios: [service, regress/worker], app: {service: ./worker}}\n"
             "    suite: {scenarios: [controlled], command: pytest tests}\n"
-            "    replace: {runbook: ./replace.sh n3}\n\n"
+            "    upgrade: {runbook: ./upgrade.sh, effect: {version: 3.5.30}}\n\n"
             "The other keys are the long options of `quorate campaign`, or with `runbook`\n"
             "those of `quorate runbook`. At the top they are defaults. Paths are relative to\n"
             "the file. The worst verdict sets the exit code. A test does not pass if it, or\n"

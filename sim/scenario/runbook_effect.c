@@ -56,17 +56,27 @@ static const char *read_version(struct reading *r, const char *value)
 
 /* Members ---------------------------------------------------------------------------------------*/
 
-/* Finds a machine by its name, its address or its host name. */
+size_t runbook_effect_machine(const struct scenario *s, const char *word)
+{
+    for (size_t i = 0; i < s->member_count; i++) {
+        const struct member_spec *m = &s->members[i];
+        if (strcmp(m->name, word) == 0 || (m->host != NULL && strcmp(m->host, word) == 0) ||
+            (m->dns_name != NULL && strcmp(m->dns_name, word) == 0)) {
+            return i;
+        }
+    }
+    return SIZE_MAX;
+}
+
 static const char *find_machine(const struct reading *r, const char *word, size_t *index)
 {
     struct buf known = {.mem = r->mem};
-    for (*index = 0; *index < r->s->member_count; ++*index) {
-        const struct member_spec *m = &r->s->members[*index];
-        if (strcmp(m->name, word) == 0 || (m->host != NULL && strcmp(m->host, word) == 0) ||
-            (m->dns_name != NULL && strcmp(m->dns_name, word) == 0)) {
-            return NULL;
-        }
-        buf_printf(&known, "%s%s", text_comma(known.len), m->name);
+    *index = runbook_effect_machine(r->s, word);
+    if (*index != SIZE_MAX) {
+        return NULL;
+    }
+    for (size_t i = 0; i < r->s->member_count; i++) {
+        buf_printf(&known, "%s%s", text_comma(i), r->s->members[i].name);
     }
     return text_printf(r->mem,
                        "`%s` names \"%s\", but the machines are %s; a further one has to be among "
@@ -79,6 +89,9 @@ static const char *read_member(struct reading *r, const char *word, uint64_t *se
     size_t index = 0;
     if (*word == '\0') {
         return refuse(r, "the names of members, such as n4 or n4,n5", word);
+    }
+    if (set != &r->effect->removed) {
+        *ARRAY_PUSH(r->mem, r->effect->joining) = word;
     }
     if (r->s == NULL) {
         return NULL;

@@ -141,6 +141,16 @@ const char *left_file_name(struct journal *journal, const struct left_file *file
                                                 : "the operator's machine");
 }
 
+static bool has_snapshot(const struct journal *journal)
+{
+    ARRAY_EACH (snapshot, journal->runbook->backups->snapshots) {
+        if (snapshot->given_path == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *flaw_of(struct journal *journal, const struct best_file *best)
 {
     static const char *const flaws[GRADE_GOOD] = {
@@ -151,12 +161,8 @@ static const char *flaw_of(struct journal *journal, const struct best_file *best
             ("has no checksum, and no member was stopped for it; a copy of a running "
              "database can be torn or stale, so use `etcdctl snapshot save`")};
     if (best->file == NULL) {
-        ARRAY_EACH (snapshot, journal->runbook->backups->snapshots) {
-            if (snapshot->given_path == NULL) {
-                return "no machine has a file with its snapshot any more";
-            }
-        }
-        return "it has received no complete snapshot";
+        return has_snapshot(journal) ? "no machine has a file with its snapshot any more"
+                                     : "it has received no complete snapshot";
     }
     const char *name = left_file_name(journal, best->file);
     if (best->grade != GRADE_STALE) {
@@ -197,8 +203,8 @@ static void fail(struct journal *journal, const struct best_file *best,
         journal->mem, "the runbook reports success, but leaves no usable backup%s%s: %s",
         has_place ? " at " : "", has_place ? printable(journal, place->text) : "", flaw);
     const unsigned kinds = best->grade == GRADE_STALE ? KIND(CHANGE_SNAPSHOT) : ANY_KIND;
-    /* A script that also changes the cluster ends with commands that concern no backup. */
-    const bool is_clear = place == NULL || only_backs_up(journal) || best->grade == GRADE_STALE;
+    /* Otherwise the last command may have nothing to do with a backup. */
+    const bool is_clear = place == NULL || (only_backs_up(journal) && has_snapshot(journal));
     cause_blame(
         journal, place != NULL ? RULE_RUNBOOK_EFFECT : RULE_RUNBOOK_BACKUP,
         cause_before(journal, is_clear ? kinds : KIND(CHANGE_SNAPSHOT), SIZE_MAX, INT64_MAX),

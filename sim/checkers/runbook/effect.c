@@ -62,7 +62,7 @@ static const char *advice_to_name(const struct comparison *c, const struct findi
     if (additions_miss(c, f) != 0) {
         return "no effect can name it, because the members end with different values";
     }
-    return text_printf(journal->mem, "only if that is meant, %s %s",
+    return text_printf(journal->mem, "only if it is meant, %s\n  %s",
                        c->effect->is_none ? "replace `none` by" : "add",
                        effect_options(journal->mem, f->additions));
 }

@@ -12,6 +12,20 @@ struct changes {
     struct text_list paths; /* the first ones */
 };
 
+/* True if the command has written the file and then removed it, as `sed -i` does with its copy. */
+static bool is_temporary(const struct runbook_command *command, const char *path)
+{
+    bool was_written = false;
+    bool is_gone = false;
+    ARRAY_EACH (change, command->changes) {
+        if (change->path != NULL && strcmp(change->path, path) == 0) {
+            was_written |= !change->is_removal;
+            is_gone = change->is_removal;
+        }
+    }
+    return was_written && is_gone;
+}
+
 /* `member` is the one that they have to concern; SIZE_MAX: any. */
 static struct changes changes_of(const struct journal *journal, unsigned kinds, size_t member)
 {
@@ -25,11 +39,15 @@ static struct changes changes_of(const struct journal *journal, unsigned kinds, 
             found.has_one_command &= command == found.last.command;
             const char *path = change->path != NULL ? printable(journal, change->path) : NULL;
             if (path != NULL && found.paths.count <= PATHS_SHOWN &&
-                !text_is_among(path, found.paths.items, found.paths.count)) {
+                !text_is_among(path, found.paths.items, found.paths.count) &&
+                !is_temporary(command, change->path)) {
                 text_list_add(&found.paths, found.paths.count < PATHS_SHOWN ? path : "others",
                               journal->mem);
             }
         }
+    }
+    if (found.paths.count == 0) {
+        text_list_add(&found.paths, "files", journal->mem);
     }
     return found;
 }
@@ -96,8 +114,9 @@ static const char *despite_restart(const struct comparison *c, const struct find
                            printable(c->journal, file),
                            fact->is_default ? "lacks the setting" : "has this value");
     }
-    *advice = "check that the unit reads the changed file (`systemctl cat`), and that no later "
-              "line or file overrides it";
+    *advice = "check that the edit writes the setting, that the unit reads that file (`systemctl "
+              "cat`), and "
+              "that no later line or file overrides it";
     return fact->is_default ? "its process got no such flag or variable"
                             : "its process got this value";
 }

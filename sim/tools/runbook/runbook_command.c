@@ -9,8 +9,10 @@
 #include "resultdb/runbook_table.h"
 #include "runner/interruption.h"
 #include "scenario/command_numbers.h"
+#include "scenario/runbook_effect.h"
 
-#define ALL_COLUMNS ((1U << FAULT_COLUMNS) - 1)
+#define SPARES_SKIPPED_MAX 8
+#define ALL_COLUMNS        ((1U << FAULT_COLUMNS) - 1)
 
 void runbook_command_init(struct runbook_command *c, const char *build, struct mem *mem,
                           struct messages *messages)
@@ -108,9 +110,53 @@ static bool keeps_state(const struct runbook_command *c)
     return true;
 }
 
+/* Appends a spare. One such as n5 gets its usual address, because n4 is put before it. */
+static void add_spare(struct text_list *spares, size_t members, const char *name, struct mem *mem)
+{
+    uint64_t number = 0;
+    if (name[0] == 'n' && slice_to_u64(slice_str(name + 1), &number) == 0 &&
+        number <= members + spares->count + SPARES_SKIPPED_MAX) {
+        while (members + spares->count + 1 < number) {
+            text_list_add(spares, text_printf(mem, "n%zu", members + spares->count + 1), mem);
+        }
+    }
+    if (!text_is_among(name, spares->items, spares->count)) {
+        text_list_add(spares, name, mem);
+    }
+}
+
+/* Returns the value of --spares with which the machines exist that the effect lets join; NULL: the
+ * scenario has them all. */
+static const char *spares_for_effect(const struct runbook_command *c)
+{
+    struct runbook_effect effect;
+    struct text_list spares = {0};
+    size_t at = 0;
+    (void)runbook_effect_parse(c->platforms.given.apps.effect, NULL, c->mem, &effect, &at);
+    for (size_t i = c->s->listed_count; i < c->s->member_count; i++) {
+        text_list_add(&spares, c->s->members[i].name, c->mem);
+    }
+    const size_t present = spares.count;
+    ARRAY_EACH (name, effect.joining) {
+        if (runbook_effect_machine(c->s, *name) == SIZE_MAX &&
+            spares.count < SCENARIO_MEMBERS_MAX) {
+            add_spare(&spares, c->s->listed_count, *name, c->mem);
+        }
+    }
+    return spares.count > present ? text_list_join(spares, ",", c->mem) : NULL;
+}
+
 int runbook_command_load(struct runbook_command *c, const char *path)
 {
-    c->s = runbook_scenario(&c->cluster, path, c->platforms.given.apps.beside, c->mem, c->messages);
+    const char *const *command = c->platforms.given.apps.beside;
+    c->s = runbook_scenario(&c->cluster, path, command, c->mem, c->messages);
+    if (c->s != NULL && path == NULL && c->cluster.spares == NULL) {
+        c->cluster.spares = spares_for_effect(c);
+        if (c->cluster.spares != NULL) {
+            scenario_free(c->s);
+            c->s = runbook_scenario(&c->cluster, path, command, c->mem, c->messages);
+        }
+    }
     if (c->s == NULL || !keeps_state(c)) {
         return ERR_USAGE;
     }

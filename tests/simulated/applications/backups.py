@@ -133,7 +133,7 @@ class Examples(Case):
     def test_the_careful_restore_passes(self):
         faults = [] if os.environ.get("QUORATE_ALL") else ["--faults=fail-start"]  # all take half a CPU minute
         self.example("runbooks")
-        self.quorate("runbook", "--jobs=1", "--from=lost-data", *faults, "--", "./restore-careful.sh")
+        self.quorate("runbook", "--jobs=1", "--from=lost-data", "--effect=revision=any", *faults, "--", "./restore-careful.sh")
 
 
 if __name__ == "__main__":

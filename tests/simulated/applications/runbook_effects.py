@@ -102,10 +102,10 @@ class Travels(Case):
 
     def test_a_mistake_is_refused_before_the_run(self):
         self.assertIn("did you mean `version`?", self.table("", "--effect=verson=3.5", code=INVALID))
-        self.assertIn("the machines are n1, n2, n3", self.table("", "--effect=add=n4", code=INVALID))
+        self.assertIn("the machines are n1, n2, n3", self.table("", "--effect=remove=n4", code=INVALID))
         self.assertIn("only a runbook has an effect", self.refusal("run", "leader-crash", "--effect=none"))
-        self.write("quorate.yaml", "tests:\n  t: {runbook: 'true', effect: {remove: n3, add: n4}}\n")
-        self.assertRegex(self.refusal("test", "--list"), r"(?s)quorate.yaml:2:50.*names \"n4\"")
+        self.write("quorate.yaml", "tests:\n  t: {runbook: 'true', effect: {add: n4, remove: n9}}\n")
+        self.assertRegex(self.refusal("test", "--list"), r"(?s)quorate.yaml:2:50.*names \"n9\".* n1, n2, n3, n4;")
 
 
 class Causes(Case):
@@ -160,9 +160,12 @@ class Members(Case):
         self.assert_unmet(removal("n2"), ("--effect=remove=n3",), "remove", "n3 is still a voter")
 
     def test_a_learner_is_no_voter(self):
-        self.assert_unmet(LEARN, (*SPARE, "--effect=add=n2"), "add", "n2 is a learner instead of a voter")
+        self.assert_unmet(LEARN, ("--members=1", "--effect=add=n2"), "add", "n2 is a learner instead of a voter")
         self.assert_passes(LEARN, *SPARE, "--effect=learner=n2")
         self.assert_unmet(LEARN, (*SPARE, "--effect=voters=1"), "learner", "n2 has become a learner")
+
+    def test_a_machine_that_is_to_join_has_its_usual_address(self):
+        self.assert_unmet("ssh 10.0.0.3 'test $(hostname) = n3'", ("--members=1", "--effect=add=n3"), "add", "n3 is no member")
 
     def test_a_replacement_is_a_change_that_has_to_happen(self):
         for name in "careful.sh", "replace-careful.sh":
@@ -244,7 +247,7 @@ class LineToPaste(Case):
         odd = "it's, a*b \\x"
         file = self.write_scenario("members: 1\nrunbook: true", "ctl: " + json.dumps(shlex.join(["put", odd, "1"])), "runbook: begin")
         script = f"etcdctl del {shlex.quote(odd)}; {SAVE} b.db\n" + on(
-            "n1", RAISE, setting("CORS=http://a,http://b"), setting("ADVERTISE_CLIENT_URLS=http://n1:2379"), RESTART)
+            "n1", RAISE, setting("CORS=http://a:1,http://b:1"), setting("ADVERTISE_CLIENT_URLS=http://n1:2379"), RESTART)
         line = self.suggestion(script, file, ALONE[1])
         self.once(script, file, ALONE[1], *shlex.split(line["options"]))
         self.write("quorate.yaml", f"tests:\n  t: {{runbook: sh t.sh, scenarios: [{file}], faults: none, "

@@ -132,7 +132,7 @@ class States(Case):
     if ALL:
         def test_only_the_careful_example_regains_the_quorum(self):
             words = ("runbook", "--jobs=1", "--from=lost-quorum", f"--known={PROMOTION_BUG}")
-            self.quorate(*words, "--", str(EXAMPLES / "quorum-careful.sh"))
+            self.quorate(*words, "--effect=voters=3", "--", str(EXAMPLES / "quorum-careful.sh"))
             said = self.quorate(*words, "--faults=none", "--", str(EXAMPLES / "quorum-careless.sh"), code=UNMET)
             self.assertIn("runbook/reboot/forced", said)
 

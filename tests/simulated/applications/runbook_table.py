@@ -225,7 +225,7 @@ class Examples(Case):
 
     if os.environ.get("QUORATE_ALL"):  # the whole table takes half a CPU minute
         def test_the_careful_restart_passes_all_faults(self):
-            self.example("restart-careful.sh")
+            self.example("restart-careful.sh", "--effect=none")
 
     def test_the_careless_replacement_does_not_notice_that_a_start_fails(self):
         self.assertIn("runbook/complete", self.example("replace-careless.sh", "--faults=fail-start", code=UNMET))

@@ -73,7 +73,7 @@ class Releases(Case):
         self.assertEqual((version_of(self.old)[:3], version_of(self.new)[:3]), ("3.4", "3.5"))
 
     def test_the_careful_upgrade_passes(self):
-        self.assertEqual(versions_after(self, self.on_old, "--", "./upgrade-careful.sh", "./new"),
+        self.assertEqual(versions_after(self, self.on_old, "--effect=version=3.5", "--", "./upgrade-careful.sh", "./new"),
                          dict.fromkeys(("n1", "n2", "n3"), version_of(self.new)))
 
     def test_the_careless_one_goes_on_after_etcd_has_refused_the_data(self):

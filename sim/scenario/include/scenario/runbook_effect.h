@@ -46,7 +46,8 @@ struct runbook_effect {
     uint64_t added;
     uint64_t removed;
     uint64_t learners;
-    uint64_t voters; /* their number; 0: not named */
+    ARRAY(const char *) joining; /* the names in `add` and `learner`, also without a scenario */
+    uint64_t voters;             /* their number; 0: not named */
     ARRAY(struct effect_setting) settings;
     /* Sets of enum certificate_kind. The first have to be new. Of the second, those have to be new
      * that a member has. */
@@ -61,6 +62,8 @@ struct runbook_effect {
  * sentence about the first mistake; *at is then the index of its text. */
 const char *runbook_effect_parse(struct text_list texts, const struct scenario *s, struct mem *mem,
                                  struct runbook_effect *effect, size_t *at);
+/* Returns the machine with this name, address or host name; SIZE_MAX: there is none. */
+size_t runbook_effect_machine(const struct scenario *s, const char *word);
 /* True if an effect can have this name. */
 bool runbook_effect_has_name(struct slice name);
 /* True if commas separate several values of this name, as in add=n4,n5. */

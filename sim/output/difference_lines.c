@@ -362,8 +362,12 @@ static void add_side_effects(struct block *b)
         const char *joint = counts.len > 0 ? "; " : "";
         switch (change->side_effect) {
         case SIDE_RISING_REVISION:
-            buf_printf(&counts, "%sthe revision has risen from %s to %s", joint,
-                       value_words(b, change->before), value_words(b, change->after));
+            if (change->before != NULL) {
+                buf_printf(&counts, "%sthe revision has risen from %s to %s", joint, change->before,
+                           change->after);
+            } else {
+                buf_printf(&counts, "%sthe revision is %s", joint, change->after);
+            }
             break;
         case SIDE_NEW_KEYS:
             buf_printf(&counts, "%s%zu new key%s%s", joint, change->count,

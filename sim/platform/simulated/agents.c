@@ -163,7 +163,7 @@ static void install(struct machine *machine, const struct installed_files *files
 {
     struct installation *installation = mem_alloc(machine->platform->mem, sizeof(*installation));
     *installation = (struct installation){
-        {files, on_wrote, on_take, on_ended, machine->platform, NULL}, began, data};
+        {files, on_wrote, on_take, on_ended, machine->platform, NULL, NULL}, began, data};
     ((struct simulated_machine *)machine)->installation = installation;
 }
 

@@ -1,8 +1,9 @@
 /* Makes a run undecided if a program has failed for want of something that Quorate lacks, or if a
- * runbook has gone on without a download. */
+ * runbook has gone on without a download or a look at etcd's process. */
 #include "fault/lacks.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "hosts/downloads.h"
 #include "journal/rule_results.h"
@@ -128,13 +129,18 @@ static bool is_left_setting(const struct journal *journal, const struct failure 
     return false;
 }
 
+static void mention(struct run *run, const struct lack *lack)
+{
+    struct buf text = {.mem = run->mem};
+    lack_describe(lack, &text);
+    journal_add_caveat(run->journal, CAVEAT_UNTESTED, buf_cstr(&text), 1);
+}
+
 static void mention_lacks(struct run *run, const struct failure *f)
 {
     ARRAY_EACH (met, run->platform->refusals.lacks->met) {
         if (explains(met, f)) {
-            struct buf text = {.mem = run->mem};
-            lack_describe(&met->lack, &text);
-            journal_add_caveat(run->journal, CAVEAT_UNTESTED, buf_cstr(&text), 1);
+            mention(run, &met->lack);
         }
     }
 }
@@ -180,6 +186,49 @@ static void check_downloads(struct run *run)
         buf_add_str(&text, "\nthe runbook went on without the download, so the run did not test "
                            "what it does with it");
         rule_broken(journal, RULE_SIMULATOR_LACKS, (struct breach){.text = buf_cstr(&text)});
+    }
+}
+
+/* True for what a script uses to find out whether etcd runs, or what it has open. */
+static bool shows_member(const struct lack *lack)
+{
+    static const char *const tools[] = {"ps",      "pgrep",   "pkill",    "pidof",
+                                        "killall", "fuser",   "lsof",     "lslocks",
+                                        "ss",      "netstat", "sockstat", "start-stop-daemon"};
+    for (size_t i = 0; i < COUNT(tools) && lack->kind == LACK_COMMAND; i++) {
+        if (strcmp(lack->name, tools[i]) == 0) {
+            return true;
+        }
+    }
+    return lack->kind == LACK_OF_MEMBER;
+}
+
+/* A guard that gets an error in place of the member's state lets the runbook go on. Other lacks,
+ * such as that of a command for notifications, are only named. So is a tool whose error nobody has
+ * seen, because the script may have looked for it and used another. */
+static void check_guards(struct run *run)
+{
+    struct journal *journal = run->journal;
+    const struct lacks *lacks = run->platform->refusals.lacks;
+    ARRAY_EACH (met, lacks->met) {
+        if (shows_member(&met->lack) && !rule_has_failed(journal, RULE_SIMULATOR_LACKS)) {
+            struct buf text = {.mem = run->mem};
+            lack_describe(&met->lack, &text);
+            buf_add_str(&text, "\nthe runbook went on without it, so its check of the member may "
+                               "have another result on a real machine");
+            rule_broken(journal, RULE_SIMULATOR_LACKS, (struct breach){.text = buf_cstr(&text)});
+        }
+    }
+    if (rule_has_failed(journal, RULE_SIMULATOR_LACKS)) {
+        return;
+    }
+    ARRAY_EACH (met, lacks->met) {
+        mention(run, &met->lack);
+    }
+    ARRAY_EACH (asked, lacks->asked) {
+        if (shows_member(*asked)) {
+            mention(run, *asked);
+        }
     }
 }
 
@@ -274,6 +323,7 @@ void lacks_check(struct run *run)
     }
     if (run->timeline != NULL && run->timeline->hosts != NULL) {
         check_downloads(run);
+        check_guards(run);
         if (run->s->hosts.is_unconfigured && run->journal->member_count == 1) {
             check_local_member(run);
         }

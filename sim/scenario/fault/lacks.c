@@ -129,6 +129,7 @@ void lack_describe(const struct lack *lack, struct buf *out)
         [LACK_HIDDEN_FILE] = {"the simulator hides the file ", " of this machine"},
         [LACK_IMAGE_FILE] = {"a container that runs without its image needs ", ""},
         [LACK_KERNEL_FILE] = {"the simulated kernel has no ", ""},
+        [LACK_OF_MEMBER] = {"the simulated kernel has no ", " for the process of etcd"},
         [LACK_FEATURE] = {"the simulated kernel does not support ", ""},
         [LACK_PROBE] = {"the simulated kernel does not support ", ""},
         [LACK_OTHER] = {"", ""}};

@@ -533,6 +533,19 @@ const struct filesystem_answer *filesystem_call(struct filesystem *fs,
     return message->thread != 0 ? answer : NULL;
 }
 
+uint32_t filesystem_list_open(const struct filesystem *fs, struct stub_server_file *out)
+{
+    uint32_t count = 0;
+    for (size_t i = 0; i < fs->files.count && count < STUB_SERVER_FILES_MAX; i++) {
+        const struct open_file *file = fs->files.items[i];
+        if (file != NULL && file->handle != NULL && strlen(file->path) < sizeof(out->path)) {
+            out[count].inode = object_key(&file->object);
+            memcpy(out[count++].path, file->path, strlen(file->path) + 1);
+        }
+    }
+    return count;
+}
+
 const char *filesystem_path(const struct filesystem *fs, int64_t number)
 {
     const struct open_file *file = open_file_numbered(fs, number);

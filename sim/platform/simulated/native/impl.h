@@ -186,6 +186,8 @@ bool stand_in_recognises(const struct native *native, const char *path,
                          const struct stub_program *program);
 /* Receives STUB_SERVER_EXEC and STUB_SERVER_SIGNAL. */
 void stand_in_report(struct native *native, const struct stub_message *message);
+/* Renews stub_shared.server_files, if a process of this program stands in for a member. */
+void stand_in_list_files(struct native *native);
 
 /* Tells the stand-in of a member that this has opened or closed a listener. */
 void stand_in_note_port(const struct native *member, uint32_t address, uint16_t port, bool listens);

@@ -125,6 +125,11 @@ void refusals_note_exit(struct native *native, int code)
 
 void refusals_add(struct native *native, const struct stub_refusal *refusal, const char *name)
 {
+    if (slice_starts_with(slice_str(name), STUB_OF_SERVER) && native_lacks(native) != NULL) {
+        const struct lack of_server = lack_of(LACK_OF_MEMBER, name + strlen(STUB_OF_SERVER), 0);
+        lacks_meet(native_lacks(native), &of_server, NULL, now_ns(native))->is_lasting = true;
+        return;
+    }
     const enum lack_kind of_call = refusal->kind == STUB_REFUSED_PROBE ? LACK_PROBE : LACK_FEATURE;
     const bool is_file = *name == '/';
     const struct lack lack = lack_of(is_file ? LACK_KERNEL_FILE : of_call, name, refusal->error);

@@ -113,10 +113,24 @@ void stand_in_note_port(const struct native *member, uint32_t address, uint16_t 
         (port >= OWN_PORT_FIRST && port <= OWN_PORT_LAST)) {
         return;
     }
+    member->installation->server = member->node;
     struct turn *turn = turn_enter(NULL);
     struct stub_message *message = post(starter, STUB_SERVER_PORT, 0, 0);
     message->args[1] = address;
     message->args[2] = port;
     message->args[3] = listens;
     turn_leave(turn);
+}
+
+void stand_in_list_files(struct native *native)
+{
+    const struct native_installation *installation = native->installation;
+    if (installation == NULL || installation->starter != native->node ||
+        installation->server == NULL) {
+        return;
+    }
+    struct stub_shared *shared = native->child.shared;
+    const struct native *member = node_attached(installation->server);
+    shared->server_file_count =
+        member != NULL ? filesystem_list_open(native_filesystem(member), shared->server_files) : 0;
 }

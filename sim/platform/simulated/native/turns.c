@@ -107,6 +107,7 @@ static void empty_outbox(struct native *native)
         } else if (message->kind == STUB_STDIN) {
             give_input(native, message);
         } else if (message->kind == STUB_EXEC) {
+            stand_in_list_files(native);
             exec_answer(native, message);
         } else if (message->kind == STUB_SERVER_EXEC || message->kind == STUB_SERVER_SIGNAL) {
             process_events_receive(native, message);

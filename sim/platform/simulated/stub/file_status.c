@@ -8,6 +8,37 @@
 #include "file.h"
 #include "thread.h"
 
+/* Gives the status in the form that the present call returns. */
+static void give_as_asked(long to, const struct stat *status)
+{
+    if (current->registers[REG_NUMBER] != SYS_statx) {
+        file_give(to, status, sizeof(*status));
+        return;
+    }
+    struct statx x;
+    memset(&x, 0, sizeof(x));
+    x.stx_mask = STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_UID | STATX_GID | STATX_ATIME |
+                 STATX_MTIME | STATX_CTIME | STATX_INO | STATX_SIZE | STATX_BLOCKS;
+    x.stx_blksize = (uint32_t)status->st_blksize;
+    x.stx_nlink = (uint32_t)status->st_nlink;
+    x.stx_uid = status->st_uid;
+    x.stx_gid = status->st_gid;
+    x.stx_mode = (uint16_t)status->st_mode;
+    x.stx_ino = status->st_ino;
+    x.stx_size = (uint64_t)status->st_size;
+    x.stx_blocks = (uint64_t)status->st_blocks;
+    x.stx_atime.tv_sec = status->st_atim.tv_sec;
+    x.stx_atime.tv_nsec = (uint32_t)status->st_atim.tv_nsec;
+    x.stx_mtime.tv_sec = status->st_mtim.tv_sec;
+    x.stx_mtime.tv_nsec = (uint32_t)status->st_mtim.tv_nsec;
+    x.stx_ctime.tv_sec = status->st_ctim.tv_sec;
+    x.stx_ctime.tv_nsec = (uint32_t)status->st_ctim.tv_nsec;
+    x.stx_rdev_major = (uint32_t)(status->st_rdev >> 8);
+    x.stx_rdev_minor = (uint8_t)status->st_rdev;
+    x.stx_dev_minor = (uint32_t)status->st_dev;
+    file_give(to, &x, sizeof(x));
+}
+
 /* Describes a file that the supervisor does not know. */
 static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk, uint32_t device,
                         int user)
@@ -22,7 +53,7 @@ static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk,
     status.st_uid = (uid_t)user;
     status.st_gid = (gid_t)group_of(user);
     status.st_blksize = PAGE;
-    file_give(to, &status, sizeof(status));
+    give_as_asked(to, &status);
     return 0;
 }
 
@@ -30,6 +61,12 @@ static long get_status(struct path path, long to);
 
 static long got_status(const long *args, const struct stub_message *answer)
 {
+    if (answer->args[0] == 0 && current->registers[REG_NUMBER] == SYS_statx) {
+        struct stat status;
+        memcpy(&status, answer->payload, sizeof(status));
+        give_as_asked(answer->args[STUB_ECHO], &status);
+        return 0;
+    }
     return answer->args[0] == STUB_OTHER_PATH
                ? get_status(path_of((long)answer->payload), answer->args[STUB_ECHO])
                : file_give_answer(args, answer);
@@ -233,6 +270,10 @@ long file_status_call(long number, const long *args)
     case SYS_lstat: return get_status(path_at(AT_FDCWD, a[0], AT_SYMLINK_NOFOLLOW), a[1]);
     case SYS_fstat: return get_status(path_of_file(file_of(a[0])), a[1]);
     case SYS_newfstatat: return get_status(path_at(a[0], a[1], a[3]), a[2]);
+    case SYS_statx: /* the C library falls back on fstatat, unless it gets such a flag, as from
+                       fuser */
+        return (a[2] & AT_STATX_SYNC_TYPE) != 0 ? get_status(path_at(a[0], a[1], a[2]), a[4])
+                                                : call_absent(number);
     case SYS_statfs: return get_space(path_of(a[0]), a[1]);
     case SYS_fstatfs: return get_space(path_of_file(file_of(a[0])), a[1]);
     case SYS_access: return check_access(path_of(a[0]), (int)a[1]);

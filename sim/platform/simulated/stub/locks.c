@@ -28,6 +28,10 @@ static bool overlaps(const struct lock *a, const struct lock *b)
 
 static const struct lock *find_conflict(const struct lock *wanted)
 {
+    static const struct lock of_member = {.to = INT64_MAX, .type = F_WRLCK, .process = -1};
+    if (wanted->type != F_UNLCK && stand_in_has_lock(wanted->inode, wanted->from == WHOLE_AT)) {
+        return &of_member;
+    }
     for (const struct lock *held = locks; held < locks + lock_count; held++) {
         if (overlaps(held, wanted) && held->owner != wanted->owner && wanted->type != F_UNLCK &&
             (held->type == F_WRLCK || wanted->type == F_WRLCK)) {

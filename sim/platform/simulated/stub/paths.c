@@ -95,11 +95,14 @@ struct path path_at(long fd, long text, long flags)
     path.in_proc = proc_find(proc_dir, &rest);
     if (path.in_proc != 0 && *rest != '\0') {
         const struct path link = proc_follow(path.in_proc);
-        return (struct path){.error = link.error != 0 ? -ENOTDIR : 0,
-                             .dir = link.dir,
-                             .text = rest,
-                             .size = strlen(rest) + 1,
-                             .keeps_link = path.keeps_link};
+        const bool is_root = strcmp(link.text, "/") == 0;
+        rest -= is_root; /* to the slash before it */
+        return (struct path){
+            .error = link.error != 0 || (link.text[0] == '/' && !is_root) ? -ENOTDIR : 0,
+            .dir = link.dir,
+            .text = rest,
+            .size = strlen(rest) + 1,
+            .keeps_link = path.keeps_link};
     }
     return path.in_proc != 0 && proc_type(path.in_proc) == S_IFLNK && !path.keeps_link
                ? proc_follow(path.in_proc)

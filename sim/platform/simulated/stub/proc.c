@@ -52,6 +52,9 @@ uint32_t proc_mode(uint64_t found)
     /* lsof takes from this how the file was opened. */
     const struct process *process = process_of(found);
     const struct file *file = process != NULL ? file_in(process, (uint16_t)(found >> 8)) : NULL;
+    if (file == NULL) { /* it is one of the member's */
+        return type | S_IRWXU;
+    }
     return type | (file_allows(file, false) ? S_IRUSR | S_IXUSR : 0) |
            (file_allows(file, true) ? S_IWUSR | S_IXUSR : 0);
 }
@@ -82,7 +85,7 @@ static uint64_t step(uint64_t dir, const char **text)
     long number =
         place == PROC_ROOT && take_name(text, "self") ? process->id : text_take_number(text);
     if (place == PROC_DESCRIPTORS) {
-        return file_in(process, number) != NULL
+        return file_in(process, number) != NULL || stand_in_file(process, number) != NULL
                    ? number_for(process->id, (uint64_t)number, PROC_DESCRIPTOR)
                    : 0;
     }
@@ -94,11 +97,40 @@ static uint64_t step(uint64_t dir, const char **text)
     }
     for (size_t i = PROC_DESCRIPTORS; proc_entries[i].name != NULL; i++) {
         if (proc_entries[i].is_of_process == (place == PROC_PROCESS) &&
+            (i != PROC_VARIABLES || process->is_stand_in) &&
             take_name(text, proc_entries[i].name)) {
             return dir - place + i;
         }
     }
     return 0;
+}
+
+/* True for the tools that try further files of each process, and find etcd without them. */
+static bool does_without(const char *program)
+{
+    static const char *const tools[] = {
+        "ps",  "pgrep", "pkill", "pidwait", "pidof",   "killall5", "killall", "pstree",
+        "top", "lsof",  "fuser", "ss",      "netstat", "usermod",  "userdel", "start-stop-daemon"};
+    const char *name = program;
+    for (const char *c = program; *c != '\0'; c++) {
+        name = *c == '/' ? c + 1 : name;
+    }
+    for (size_t i = 0; i < COUNT(tools); i++) {
+        if (strcmp(name, tools[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if a runbook looks for a missing name that would tell it about the member. */
+static bool is_about_member(uint64_t dir, const char *name)
+{
+    const bool concerns_member =
+        place_of(dir) == PROC_ROOT ? strcmp(name, "locks") == 0
+                                   : place_of(dir) == PROC_PROCESS && process_of(dir)->is_stand_in;
+    return concerns_member && SHARED->start.reports_processes &&
+           !does_without(current->process->heritage.program);
 }
 
 /* Like `step`. A number that is not found stands for a process or descriptor that has gone, but any
@@ -108,7 +140,12 @@ static uint64_t step_or_refuse(uint64_t dir, const char **text)
     const char *name = *text;
     uint64_t found = step(dir, text);
     if (found == 0 && (*name < '0' || *name > '9') && *name != '.' && process_of(dir) != NULL) {
-        if (place_of(dir) == PROC_ROOT) {
+        if (is_about_member(dir, name)) {
+            (void)call_refuse(0,
+                              place_of(dir) == PROC_ROOT ? STUB_OF_SERVER "/proc/%s"
+                                                         : STUB_OF_SERVER "/proc/PID/%s",
+                              (long)name);
+        } else if (place_of(dir) == PROC_ROOT) {
             (void)call_refuse_probe(0, "/proc/%s", (long)name);
         } else if (place_of(dir) == PROC_PROCESS) {
             (void)call_refuse_probe(0, "/proc/PID/%s", (long)name);
@@ -197,7 +234,13 @@ struct path proc_follow(uint64_t found)
     const struct process *process = process_of(found);
     const struct process_heritage *own = &process->heritage;
     if (place_of(found) == PROC_DESCRIPTOR) {
-        return path_of_file(file_in(process, (uint16_t)(found >> 8)));
+        struct file *file = file_in(process, (uint16_t)(found >> 8));
+        const char *text = file == NULL ? stand_in_file(process, (uint16_t)(found >> 8)) : NULL;
+        return text != NULL ? (struct path){.text = text, .size = strlen(text) + 1}
+                            : path_of_file(file);
+    }
+    if (place_of(found) == PROC_ROOT_DIR) {
+        return (struct path){.text = "/", .size = 2};
     }
     if (place_of(found) == PROC_PROGRAM) {
         return (struct path){.text = own->program, .size = strlen(own->program) + 1};
@@ -286,7 +329,9 @@ static bool candidate(uint64_t dir, size_t n, char *name, size_t size)
     const struct process *process = process_of(dir);
     if (place_of(dir) == PROC_DESCRIPTORS) {
         text_format(name, size, "%d", n);
-        return process != NULL && n < process->descriptors_end;
+        return process != NULL &&
+               (n < process->descriptors_end ||
+                (process->is_stand_in && n < STAND_IN_FD_FIRST + STUB_SERVER_FILES_MAX));
     }
     if (dir == TERMINAL_DIR) {
         text_format(name, size, n < TERMINALS_MAX ? "%d" : "ptmx", n);
@@ -303,7 +348,9 @@ static bool candidate(uint64_t dir, size_t n, char *name, size_t size)
     for (n -= STUB_PROCESSES_MAX; n > 0 && entry->name != NULL; n--) {
         entry++;
     }
-    bool is_listed = entry->name != NULL &&
+    const bool is_absent =
+        entry == &proc_entries[PROC_VARIABLES] && (process == NULL || !process->is_stand_in);
+    bool is_listed = entry->name != NULL && !is_absent &&
                      entry->is_of_process == (place_of(dir) == PROC_PROCESS) &&
                      !text_begins(entry->name, "net/") && !text_begins(entry->name, "sys/");
     text_format(name, size, "%s", is_listed ? entry->name : "0");

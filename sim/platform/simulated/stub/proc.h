@@ -21,7 +21,7 @@ struct proc_entry {
     bool is_large; /* it may write PROC_LARGE_TEXT_MAX bytes */
 };
 
-/* The places of the entries that are no regular files. */
+/* The places of the entries that the code refers to. */
 enum {
     PROC_TERMINALS, /* /dev/pts */
     PROC_ROOT,
@@ -29,7 +29,9 @@ enum {
     PROC_DESCRIPTOR,
     PROC_DESCRIPTORS,
     PROC_PROGRAM,
-    PROC_WORKING_DIR
+    PROC_WORKING_DIR,
+    PROC_ROOT_DIR,
+    PROC_VARIABLES /* only a stand-in has it */
 };
 
 /* From PROC_DESCRIPTORS on they have names, up to one without. */

@@ -59,7 +59,9 @@ void maps_name_file(long real_fd, const char *real_path, const char *name, uint6
     char listed[STUB_PATH_MAX] = "";
     text_format(link, sizeof(link), "/proc/self/fd/%d", real_fd);
     REAL(readlinkat, AT_FDCWD, link, listed, sizeof(listed) - 1);
-    names[name_count] = (struct name){opened, hash_of(listed), inode != 0 ? inode : name_count + 1,
+    /* A runbook's lsof and fuser must not take the file for one on the disk. */
+    const uint64_t invented = (SHARED->start.reports_processes ? UINT32_MAX : 0) + name_count + 1;
+    names[name_count] = (struct name){opened, hash_of(listed), inode != 0 ? inode : invented,
                                       memcpy(name_texts + name_bytes, name, size)};
     name_count++;
     name_bytes += size;

@@ -211,6 +211,8 @@ const struct proc_entry proc_entries[] = {
     [PROC_DESCRIPTORS] = {"fd", true, S_IFDIR, NULL, NULL, false},
     [PROC_PROGRAM] = {"exe", true, S_IFLNK, NULL, NULL, false},
     [PROC_WORKING_DIR] = {"cwd", true, S_IFLNK, NULL, NULL, false},
+    [PROC_ROOT_DIR] = {"root", true, S_IFLNK, NULL, NULL, false},
+    [PROC_VARIABLES] = {"environ", true, S_IFREG, NULL, stand_in_write_variables, false},
     {"cmdline", true, S_IFREG, NULL, write_command, false},
     {"comm", true, S_IFREG, NULL, write_name, false},
     {"limits", true, S_IFREG, NULL, write_limits, false},

@@ -207,7 +207,7 @@ void crash_note_output(const struct iovec *parts, size_t len);
 void process_events_fork(const struct process *child);
 void process_events_exec(const struct process *process);
 void process_events_redirect(const struct process *process);
-void process_events_exit(const struct process *process);
+void process_events_exit(const struct process *process, int code);
 void process_events_hang_up(int id);
 /* Opens STUB_TASK. */
 long process_events_open_task(int flags);
@@ -225,6 +225,14 @@ void stand_in_continue(void);
 /* Returns false if the signal also has its usual effect. */
 bool stand_in_takes_signal(const struct process *process, int signal);
 void stand_in_end(const struct process *process);
+/* Returns the path of a file that the member has open under this descriptor of its stand-in, from
+ * STAND_IN_FD_FIRST on; NULL: there is none. */
+#define STAND_IN_FD_FIRST 32
+const char *stand_in_file(const struct process *process, long fd);
+/* True if the running member has locked the file, with flock or else with fcntl. */
+bool stand_in_has_lock(uint64_t inode, bool by_flock);
+/* Writes /proc/PID/environ of a stand-in, and returns its length. */
+size_t stand_in_write_variables(char *out, const struct process *process);
 void stand_in_receive(const struct stub_message *message);
 /* Gives the stand-in a socket for a listener of its etcd, which ss and lsof then list. */
 void stand_in_mirror_port(const struct stub_message *message);

@@ -81,10 +81,10 @@ void process_events_redirect(const struct process *process)
     }
 }
 
-void process_events_exit(const struct process *process)
+void process_events_exit(const struct process *process, int code)
 {
     if (SHARED->start.reports_processes) {
-        (void)post(process, PROCESS_EXITED, 0, 0);
+        (void)post(process, PROCESS_EXITED, (uint32_t)code, 0);
         let_faults_hit();
     }
 }

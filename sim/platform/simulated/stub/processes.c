@@ -249,7 +249,7 @@ void process_end(struct process *process, int code)
     }
     file_release(process->heritage.working_dir);
     space_leave(process->space);
-    process_events_exit(process);
+    process_events_exit(process, code);
     process_release_lender(process);
     signals_discard(process, UINT64_MAX);
     pass_children_on(process);

@@ -2,6 +2,7 @@
  * only thread waits, and makes the calls to `write` that are set up here. */
 #include "file.h"
 #include "parts.h"
+#include "proc.h"
 #include "socket.h"
 #include "thread.h"
 
@@ -15,6 +16,8 @@ struct stand_in {
     const struct process *process; /* NULL: this entry is free */
     struct thread *thread;
     struct queue log;
+    char *variables; /* PROC_TEXT_MAX bytes */
+    size_t variables_len;
     bool is_writing;
     bool has_exited;
     int code;
@@ -54,6 +57,27 @@ static bool runs_server(const struct stub_start *start)
     return true;
 }
 
+static void keep_variables(struct stand_in *own, const struct stub_start *start)
+{
+    const char *first = start->text;
+    for (uint32_t i = 0; i < start->arg_count; i++) {
+        first += strlen(first) + 1;
+    }
+    own->variables = own->variables != NULL ? own->variables : memory_own(PROC_TEXT_MAX);
+    own->variables_len = MIN((size_t)(start->text + start->text_len - first), PROC_TEXT_MAX);
+    memcpy(own->variables, first, own->variables_len);
+}
+
+size_t stand_in_write_variables(char *out, const struct process *process)
+{
+    const struct stand_in *own = find(process);
+    if (own == NULL) {
+        return 0;
+    }
+    memcpy(out, own->variables, own->variables_len);
+    return own->variables_len;
+}
+
 bool stand_in_begin(void)
 {
     const struct stub_start *start = &SHARED->start;
@@ -65,7 +89,11 @@ bool stand_in_begin(void)
     if (own == NULL) {
         stub_fail("the program runs etcd more than 16 times at once", 0);
     }
-    *own = (struct stand_in){.process = process, .thread = current, .log.bytes = own->log.bytes};
+    *own = (struct stand_in){.process = process,
+                             .thread = current,
+                             .log.bytes = own->log.bytes,
+                             .variables = own->variables};
+    keep_variables(own, start);
     process->is_stand_in = true;
     current->blocked = 0;
     const struct file *errors = file_in(process, 2);
@@ -133,6 +161,29 @@ static const struct stand_in *find_running(void)
         }
     }
     return oldest;
+}
+
+const char *stand_in_file(const struct process *process, long fd)
+{
+    const struct stand_in *own = find_running();
+    fd -= STAND_IN_FD_FIRST;
+    return own != NULL && own->process == process && fd >= 0 && fd < SHARED->server_file_count
+               ? SHARED->server_files[fd].path
+               : NULL;
+}
+
+/* bbolt locks the database with flock, and etcd its WAL with fcntl. */
+bool stand_in_has_lock(uint64_t inode, bool by_flock)
+{
+    const char *suffix = by_flock ? "/db" : ".wal";
+    for (size_t i = 0; i < SHARED->server_file_count && find_running() != NULL; i++) {
+        const struct stub_server_file *file = &SHARED->server_files[i];
+        const size_t len = strlen(file->path);
+        if (file->inode == inode && len >= strlen(suffix)) {
+            return strcmp(file->path + len - strlen(suffix), suffix) == 0;
+        }
+    }
+    return false;
 }
 
 static void close_mirror(struct endpoint local)

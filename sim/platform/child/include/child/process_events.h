@@ -10,7 +10,7 @@ enum process_event_kind {
     /* The text is the start of its arguments, each with its NUL. The number is 1 for the first
      * program of a task. */
     PROCESS_EXECUTED,
-    PROCESS_EXITED,
+    PROCESS_EXITED,       /* the number is its exit code as an int; a negative one is a signal */
     PROCESS_SERVES_LOGIN, /* the number is that of the connection */
     PROCESS_BECOMES_ETCD,
     PROCESS_SIGNALS_ETCD,

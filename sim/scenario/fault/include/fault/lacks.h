@@ -19,6 +19,7 @@ enum lack_kind {
     LACK_HIDDEN_FILE, /* see hidden_files.h */
     LACK_IMAGE_FILE,  /* of a chart's container whose image was not given */
     LACK_KERNEL_FILE, /* in /proc, /sys or /dev */
+    LACK_OF_MEMBER,   /* a file of /proc that tells a runbook about the running member */
     LACK_FEATURE,     /* of the kernel */
     LACK_PROBE,       /* a feature that common libraries try */
     LACK_OTHER        /* its name is a sentence */

@@ -124,6 +124,10 @@ int filesystem_find_now(struct filesystem *fs, const char *name, bool keeps_link
 /* Returns what the real machine lacks or has refused, so that the process cannot go on; or NULL. */
 const char *filesystem_trouble(const struct filesystem *fs);
 
+/* Lists the first STUB_SERVER_FILES_MAX regular files that are open on the disk, and returns their
+ * number. */
+struct stub_server_file;
+uint32_t filesystem_list_open(const struct filesystem *fs, struct stub_server_file *out);
 /* Returns the path of an open file; "" if there is none with this number. */
 const char *filesystem_path(const struct filesystem *fs, int64_t number);
 

@@ -15,6 +15,7 @@ struct native_installation {
     void (*ended)(struct native_connection *channel);
     void *data;
     struct node *starter; /* whose process has last executed etcd; NULL: none has */
+    struct node *server;  /* the member that has last listened; NULL: none has */
 };
 
 /* To be called right after native_start, for an application. */

@@ -176,6 +176,9 @@ enum stub_refusal_kind {
 
 #define STUB_FURTHER_CALLS (-1) /* as `call`: the list of this kind is incomplete */
 
+/* How the variant begins if a script has looked for a file of /proc that tells about the member. */
+#define STUB_OF_SERVER "/of etcd:"
+
 struct stub_refusal {
     enum stub_refusal_kind kind;
     int32_t call;
@@ -262,6 +265,13 @@ struct stub_checkpoint {
     int32_t fd_end;
 };
 
+/* A file on the disk that the member has open, for which a process of this program stands in. */
+#define STUB_SERVER_FILES_MAX 16
+struct stub_server_file {
+    uint64_t inode; /* as in STUB_INODE */
+    char path[504];
+};
+
 struct stub_shared {
     /* The host's monotonic clock as the program sees it. Calls and reads of the clock move it. */
     int64_t clock_ns;
@@ -297,6 +307,9 @@ struct stub_shared {
     /* Where the running thread was last seen: at a missing call, or computing without any call. */
     uint64_t place;
     char why[128];
+    /* The supervisor renews these whenever a process executes a program. */
+    uint32_t server_file_count;
+    struct stub_server_file server_files[STUB_SERVER_FILES_MAX];
     struct stub_start start;
     _Alignas(4096) uint8_t inbox[STUB_MAIL_BYTES];
     uint8_t outbox[STUB_MAIL_BYTES];

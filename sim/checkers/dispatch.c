@@ -2,6 +2,7 @@
 #include "checkers/checkers.h"
 
 #include "impl.h"
+#include "journal/runbook.h"
 #include "journal/stalls.h"
 
 struct checkers *checkers_new(struct journal *journal, const struct checker *table)
@@ -98,6 +99,7 @@ void checkers_run(struct checkers *checkers)
     journal_add_deferred(journal);
     journal_recognise(journal, named);
     journal_join_failures(journal);
+    runbook_put_cause_first(journal);
     rules_end(journal);
     stalls_name_causes(journal);
 }

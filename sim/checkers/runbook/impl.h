@@ -74,11 +74,25 @@ const char *voter_count_flaw(const struct journal *journal, size_t count, size_t
 struct left_file;
 const char *left_file_name(struct journal *journal, const struct left_file *file);
 
-/* restores.c: true if a restore of the whole cluster has ended the outage between these times. */
+/* undone_restores.c: fails if a restore was undone, or has had no effect. */
+void check_restore_lasts(struct journal *journal);
+
+/* restores.c */
+/* Returns "revision 7, 3 keys". */
+struct database_content;
+const char *content_words(struct journal *journal, const struct database_content *content);
+/* Returns the members that have an unused restored directory for a cluster of this size (0: any),
+ * and the words for one of them. */
+uint64_t find_unused(struct journal *journal, size_t size, const char **words);
+/* True if a restore of the whole cluster has ended the outage between these times. */
 bool restore_ends_outage(const struct facts *facts, int64_t from_ns, int64_t to_ns);
 
 /* partial_changes.c: only warns. */
 void check_partial_changes(struct journal *journal);
+
+/* starts.c: adds to breach.why what was wrong with the settings or units that members were started
+ * with. */
+struct breach with_wrong_starts(struct journal *journal, struct breach breach);
 
 /* trial.c */
 /* Breaks the rule because of trial.put_error. */

@@ -43,7 +43,7 @@ static struct breach with_error_of(struct journal *journal, uint64_t members, st
             break;
         }
     }
-    return breach;
+    return with_wrong_starts(journal, breach);
 }
 
 /* Returns NULL if etcd has refused no request of the runbook. */
@@ -154,6 +154,7 @@ static void check_success(struct journal *journal)
     remains_add_flaws(journal, &remains);
     if (!is_complete) {
         fail(journal, RULE_RUNBOOK_COMPLETE, "the runbook reports success, but ", &remains);
+        check_reboots(journal); /* --known may accept the failure above */
         return;
     }
     rule_held(journal, RULE_RUNBOOK_COMPLETE);
@@ -272,7 +273,8 @@ void check_runbook_outcome(const struct facts *facts)
         return;
     }
     check_partial_changes(journal);
-    const bool is_sound = check_one_cluster(journal) && check_serves(journal);
+    const bool is_one = check_one_cluster(journal);
+    const bool is_sound = check_serves(journal) && is_one;
     if (!has_ended || !check_succeeds(journal, last) || !is_sound) {
         return;
     }

@@ -80,7 +80,7 @@ static void fail(const struct walk *w, struct cause cause)
         w, text_printf(journal->mem, "command %zu", cause_number(journal, cause)), cause.change);
     breach.details = advice;
     breach.place = place != NULL ? place : "exit";
-    cause_blame(journal, RULE_RUNBOOK_QUORUM, cause, breach);
+    cause_blame(journal, RULE_RUNBOOK_QUORUM, cause, with_wrong_starts(journal, breach));
 }
 
 void check_runbook_quorum(const struct facts *facts)

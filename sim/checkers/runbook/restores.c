@@ -3,7 +3,7 @@
 #include "effect.h"
 #include "journal/backups.h"
 
-static const char *content_words(struct journal *journal, const struct database_content *content)
+const char *content_words(struct journal *journal, const struct database_content *content)
 {
     const struct snapshot_taken *snapshot = snapshot_with(journal, content);
     struct buf text = {.mem = journal->mem};
@@ -236,9 +236,7 @@ static const char *missing_key(struct reference reference, const struct database
     return NULL;
 }
 
-/* Returns the members that have an unused restored directory for a cluster of this size (0: any),
- * and the words for one of them. */
-static uint64_t find_unused(struct journal *journal, size_t size, const char **words)
+uint64_t find_unused(struct journal *journal, size_t size, const char **words)
 {
     uint64_t members = 0;
     ARRAY_EACH (file, journal->runbook->backups->files) {
@@ -292,26 +290,6 @@ static void check_keys(struct journal *journal, struct reference reference)
                 cause_before(journal, KIND(CHANGE_START), epoch->member, epoch->time_ns), breach);
 }
 
-/* Fails if each voter has got a restored directory, and was then started on its old one. */
-static void check_effect(struct journal *journal)
-{
-    const size_t voters = journal->survey.config.voter_count;
-    struct breach breach = {.what = "the restore has no effect: all members run on their old data",
-                            .place = "unused"};
-    struct cause start = {0};
-    breach.members = find_unused(journal, voters, &breach.details) & journal->survey.serving;
-    size_t restarted = 0;
-    for (uint64_t rest = breach.members; rest != 0; rest &= rest - 1) {
-        const size_t i = (size_t)__builtin_ctzll(rest);
-        start = cause_before(journal, KIND(CHANGE_START), i, INT64_MAX);
-        restarted += start.change != NULL &&
-                     start.change->time_ns > journal->runbook->backups->written_ns[i];
-    }
-    if (restarted > 0 && restarted >= voters) {
-        cause_blame(journal, RULE_RUNBOOK_RESTORE, start, breach);
-    }
-}
-
 /* Returns by how many voters the final cluster is smaller than the one that the epoch replaces. */
 static size_t voters_lacking(const struct journal *journal, const struct epoch *epoch)
 {
@@ -327,10 +305,8 @@ void check_runbook_restore(const struct facts *facts)
     if (!journal->runbook->backups->is_surveyed) {
         return; /* the run has no runbook, or was cut short */
     }
+    check_restore_lasts(journal);
     if (!journal->runbook->backups->is_new_cluster) {
-        if (reports_success(journal)) {
-            check_effect(journal);
-        }
         return;
     }
     const struct reference reference = find_reference(journal);

@@ -6,8 +6,11 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "cluster/backup_files.h"
+#include "journal/runbook.h"
 #include "listed.h"
 #include "scripted.h"
+
+#define FIRST_ENTRIES_BYTES 16384
 
 static struct wal_summary summarize(struct member *m, bool durable)
 {
@@ -47,6 +50,8 @@ bool member_has_wal(const struct member *m)
 static void note_no_data(struct member *m, const struct flag_list *flags)
 {
     m->scripted->given = NULL;
+    m->scripted->initial_flags = *flags;
+    m->scripted->restored_url = NULL;
     if (m->scripted->left.member != 0 || m->data_id != 0) {
         member_forget_data(m, true);
     }
@@ -92,9 +97,30 @@ static bool was_left(const struct cluster *cluster, const struct wal_summary *wa
     return false;
 }
 
+/* A restored WAL begins with the entries that add the members, each of which is in JSON. No poll
+ * shows them if the member is not reachable. Returns NULL unless the member has one peer URL. */
+static const char *url_in_wal(const struct member *m, member_id_t id)
+{
+    struct journal *journal = m->cluster->journal;
+    uint8_t bytes[FIRST_ENTRIES_BYTES];
+    const struct slice head =
+        slice_of(bytes, machine_disk_read(m->host, newest_segment(m), 0, bytes, sizeof(bytes)));
+    const char *before =
+        text_printf(journal->mem, "{\"id\":%llu,\"peerURLs\":[\"", (unsigned long long)id);
+    const ptrdiff_t at = text_find(head, before);
+    if (at < 0) {
+        return NULL;
+    }
+    struct slice rest = slice_from(head, (size_t)at + strlen(before));
+    const struct slice url = slice_cut(&rest, '"');
+    return slice_starts_with(rest, "]") ? text_copy_slice(journal->mem, url) : NULL;
+}
+
 static void note_other_data(struct member *m, const struct wal_summary *wal)
 {
     member_forget_data(m, false);
+    m->scripted->initial_flags = (struct flag_list){0};
+    m->scripted->restored_url = wal->restored_among != 0 ? url_in_wal(m, wal->member) : NULL;
     m->scripted->given = content_of_file(m->cluster->journal, m->host, m->scripted->database);
     m->scripted->is_live_copy = wal->restored_among == 0 && !was_left(m->cluster, wal);
     if (wal->restored_among == 0) {
@@ -114,6 +140,31 @@ static bool was_changed_by_run(const struct member *m, const struct wal_summary 
                             machine_disk_totals(m->host).losses != m->disk_losses;
     return was_loaded ||
            (is_damaged && (wal->member == 0 || wal->member == m->scripted->left.member));
+}
+
+/* Finds out whether a runbook has put a backup in place of the database that belongs to the WAL. */
+static void note_overrun(struct member *m)
+{
+    struct journal *journal = m->cluster->journal;
+    struct scripted *s = m->scripted;
+    if (!journal->s->runbook || journal->runbook->backups->touched_ns[m->index] <= m->started_ns) {
+        return;
+    }
+    const struct database_content *content = content_of_file(journal, m->host, s->database);
+    if (content == NULL) {
+        return;
+    }
+    const struct raft_process_start beside = {
+        .host = member_raft_host(),
+        .data = m,
+        .wal_dir = text_printf(journal->mem, "%s/member/wal", m->data)};
+    s->has_unused_wal = wal_summarize(&beside, false, &(struct wal_summary){0}).restored_among != 0;
+    const bool is_snapshot = s->has_unused_wal || content->file_hash != 0;
+    /* After a crash, the member's own database lacks its last writes. */
+    const bool is_older = is_snapshot ? content->revision < s->revision
+                                      : s->was_stopped && content->key_count > 0 &&
+                                            content->revision + content->bump < s->revision;
+    s->overrun = is_older || (is_snapshot && content->epoch == SIZE_MAX) ? content : NULL;
 }
 
 static void note_owner(struct member *m, member_id_t id)
@@ -137,6 +188,7 @@ void given_data_examine(struct member *m, const struct flag_list *flags)
     s->database = text_printf(journal->mem, "%s/member/snap/db", m->data);
     s->has_database = false;
     s->segment = NULL;
+    s->overrun = NULL;
     m->view->lost_directory = false;
     if (!member_has_wal(m)) {
         note_no_data(m, flags);
@@ -150,6 +202,8 @@ void given_data_examine(struct member *m, const struct flag_list *flags)
     const bool is_restored = wal.restored_among != 0 && journal->runbook->attempts.count > 0;
     if (is_restored || (!wal.continues && !is_first && !was_changed_by_run(m, &wal))) {
         note_other_data(m, &wal);
+    } else if (wal.continues && !is_first) {
+        note_overrun(m);
     }
     note_owner(m, wal.member);
 }
@@ -173,6 +227,8 @@ void given_data_note_end(struct member *m)
     s->left = summarize(m, true);
     s->left.member = visible.member;
     s->left.cluster = visible.cluster;
+    s->revision = m->view->revision;
+    s->was_stopped = m->node->state == TASK_EXITED && m->view->stopping;
     if (m->view->lost_directory) {
         /* Whatever the next process finds, it lacks the last writes of this one. */
         s->left.member = m->view->id;

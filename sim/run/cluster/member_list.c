@@ -93,8 +93,7 @@ static bool is_listener_for(const struct member *m, const struct url *own, const
            (is_any_address(own->host) || strcmp(own->host, address) == 0);
 }
 
-/* True if one of the URLs leads to one of the listeners. */
-static bool listens_at(const struct member *m, const char *listeners, const char *urls)
+bool member_listens_at(const struct member *m, const char *listeners, const char *urls)
 {
     for (struct slice rest = slice_str(urls); rest.len > 0;) {
         struct url url;
@@ -116,7 +115,7 @@ static bool listens_at_client_port(const struct member *m, const char *listeners
     char url[HOST_PORT_MAX + sizeof("https://")];
     fmt(url, sizeof(url), "%s://", scheme);
     host_port_format(url + strlen(url), HOST_PORT_MAX, m->spec->host, m->spec->client_port);
-    return listens_at(m, listeners, url);
+    return member_listens_at(m, listeners, url);
 }
 
 /* For a chart, --tls only supplies certificates. It decides itself whether clients need them. */
@@ -124,7 +123,7 @@ static bool serves_plaintext(const struct member *m, const char *listeners)
 {
     const struct journal *journal = m->cluster->journal;
     if (journal->s == NULL || !scenario_hides_plaintext(journal->s)) {
-        return listens_at(m, listeners, m->spec->client_url);
+        return member_listens_at(m, listeners, m->spec->client_url);
     }
     return pods_have_chart(&journal->options.apps.member) &&
            listens_at_client_port(m, listeners, "http");
@@ -159,7 +158,7 @@ void member_note_listeners(struct member *m)
     const char *peers = flag_value_or(&view->flags, "listen-peer-urls", usual);
     const char *clients = flag_value_or(&view->flags, "listen-client-urls", NULL);
     view->misaddressed =
-        view->running && has_urls_of_others(m) && !listens_at(m, peers, view->peer_urls);
+        view->running && has_urls_of_others(m) && !member_listens_at(m, peers, view->peer_urls);
     view->deaf_to_clients = view->running && clients != NULL && !member_serves_at(m, clients);
     /* Until the timeline ends, a script may be between the certificate and its key. */
     view->deaf_to_clients |=

@@ -108,6 +108,15 @@ void restored_note_start(struct member *m)
 {
     struct journal *journal = m->cluster->journal;
     struct backup_record *record = journal->runbook->backups;
+    if (m->scripted->overrun != NULL) {
+        *PUSH(journal, record->replays) =
+            (struct replayed_start){.content = m->scripted->overrun,
+                                    .member = m->index,
+                                    .epoch = m->view->epoch,
+                                    .wal_dir = m->scripted->wal_dir,
+                                    .has_unused_wal = m->scripted->has_unused_wal,
+                                    .time_ns = journal_now(journal)};
+    }
     if (!has_given_data(m)) {
         return;
     }

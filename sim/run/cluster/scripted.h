@@ -35,12 +35,20 @@ struct scripted {
     index_t list_applied;
     const char *wal_dir;
     struct wal_summary left; /* the durable WAL at the end of its last process */
+    revision_t revision;     /* the last that this process has shown */
+    bool was_stopped;        /* it has shut down cleanly */
     const char *segment;     /* the path of a segment that the process has; NULL: none was seen */
     uint64_t segment_inode;
     const char *database; /* its path */
     bool has_database;    /* when it was last looked for */
     /* The database of the last directory that has replaced its own; NULL: none. */
     const struct database_content *given;
+    /* Those of its last start without data; empty: other data has taken the place of that. */
+    struct flag_list initial_flags;
+    const char *restored_url; /* the peer URL that a restore has given it; NULL: not known */
+    /* The backup that has taken the place of its database while it has kept its WAL; NULL: none. */
+    const struct database_content *overrun;
+    bool has_unused_wal;            /* `snapshot restore` has written one beside that database */
     bool began_restored;            /* it has founded the first cluster on a restored snapshot */
     bool is_live_copy;              /* that directory was copied from a running member */
     ARRAY(struct wal_summary) ends; /* the WAL at the end of each of its processes */
@@ -69,6 +77,8 @@ struct list_entry {
 size_t member_list_read(const struct cluster *cluster, struct slice json, struct list_entry *all);
 /* Returns the address at which the member's process can listen. */
 const char *member_own_address(const struct member *m);
+/* True if one of the URLs leads to one of the listeners. */
+bool member_listens_at(const struct member *m, const char *listeners, const char *urls);
 
 /* given_binary.c */
 /* Returns the server of the member's last or next process; NULL: the built-in one. */

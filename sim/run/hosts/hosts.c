@@ -158,6 +158,7 @@ static void finish_boot(struct host *host, struct agent *init)
     vars_set(host->mem, &host->login_vars, text_printf(host->journal->mem, "SHELL=%s", shell));
     agent_serve(init, &(struct agent_command){(const char *[]){SSHD_PATH, NULL},
                                               host->login_vars.items, LOGIN_HOME, 0});
+    units_reload(host);
     if (host->is_wanted) {
         host->is_wanted = false;
         restore_member(host, true);

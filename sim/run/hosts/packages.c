@@ -8,8 +8,8 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "fault/lacks.h"
-#include "impl.h"
 #include "target/target.h"
+#include "unit.h"
 
 #define DATABASE         "/var/lib/dpkg"
 #define REAL_PROGRAMS    "/usr/libexec/packages"
@@ -329,7 +329,9 @@ void run_apt(struct program *p)
     }
     /* For an installed package, Ansible runs only `apt-mark manual`. */
     for (size_t i = 1; i < words.count && word_is_in(verb, "install manual"); i++) {
-        p->host->is_package_wanted |= word_is_in(words.items[i], "etcd etcd=* etcd-server*");
+        if (word_is_in(words.items[i], "etcd etcd=* etcd-server*")) {
+            units_note_package(p->host);
+        }
     }
     if (exec_real(p)) {
         return;

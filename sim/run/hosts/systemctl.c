@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "journal/runbook.h"
 #include "operator/runbook.h"
 #include "systemctl.h"
 
@@ -42,12 +43,14 @@ static bool require_file(struct systemctl *c, const struct unit *u)
     return u->file.path != NULL && !c->p->has_ended;
 }
 
-/* Returns true if there are any. */
+/* Returns true if there are any. systemd 252 overlooks a new file that overrides the loaded one. */
 static bool warn_of_changes(struct systemctl *c, const struct unit *u)
 {
     struct unit_file now;
     unit_file_read(u->host, u->name, &now);
-    if (now.text != u->file.text) {
+    const bool is_overridden = now.path != NULL && strcmp(now.path, u->file.path) != 0 &&
+                               files_have(u->host, u->file.path, true);
+    if (now.text != u->file.text && !is_overridden) {
         complain(c, 0,
                  text_printf(u->host->journal->mem,
                              "Warning: The unit file, source configuration file or drop-ins of %s "
@@ -57,12 +60,25 @@ static bool warn_of_changes(struct systemctl *c, const struct unit *u)
     return now.text != u->file.text;
 }
 
+static void note_start(const struct unit *u, bool is_outdated)
+{
+    const char **stale = &u->host->journal->runbook->stale_units[u->host->member->index];
+    if (is_outdated || *stale == u->name) {
+        *stale = is_outdated ? u->name : NULL;
+    }
+}
+
 static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
 {
     if (!require_file(c, u)) {
         return;
     }
-    u->has_stale_start = warn_of_changes(c, u) || (job == JOB_START && u->phase == UNIT_RUNNING);
+    const bool is_outdated = warn_of_changes(c, u);
+    const bool runs_already = job == JOB_START && u->phase == UNIT_RUNNING;
+    u->has_stale_start = is_outdated || runs_already;
+    if (job != JOB_STOP && !runs_already) {
+        note_start(u, is_outdated);
+    }
     const char *problem = job != JOB_STOP ? unit_start_problem(u) : NULL;
     if (problem != NULL) {
         unit_report_problems(u, &u->file.content.problems);
@@ -73,20 +89,6 @@ static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
         runbook_note_order(u->host->hosts->timeline, c->p->agent->task, c->p->agent->process);
         unit_add_job(u, job, true, c->is_blocking ? c->waiter : NULL);
     }
-}
-
-static void reload_files(struct host *host)
-{
-    ARRAY_EACH (u, host->units) {
-        struct unit_file now;
-        unit_file_read(host, (*u)->name, &now);
-        /* A running unit can still be stopped after its file is removed. */
-        if (now.path != NULL || (*u)->phase == UNIT_DEAD) {
-            (*u)->file = now;
-            (*u)->is_loaded = (*u)->phase != UNIT_DEAD;
-        }
-    }
-    units_find_all(host);
 }
 
 /* The verbs for one unit ------------------------------------------------------------------------*/
@@ -209,6 +211,7 @@ static void do_status(struct systemctl *c, struct unit *u)
                  text_printf(u->host->journal->mem, "Unit %s could not be found.\n", u->name));
         return;
     }
+    (void)warn_of_changes(c, u);
     unit_add_status(u, c->lines, &c->out);
     c->waiter->code = u->phase == UNIT_RUNNING ? c->waiter->code : NOT_RUNNING;
 }
@@ -322,7 +325,7 @@ static bool run_for_all(struct systemctl *c)
 {
     struct host *host = c->p->host;
     if (word_is_in(c->verb, "daemon-reload daemon-reexec")) {
-        reload_files(host);
+        units_reload(host);
     } else if (word_is_in(c->verb, "list-units list-unit-files")) {
         list_units(c);
     } else if (strcmp(c->verb, "is-system-running") == 0) {

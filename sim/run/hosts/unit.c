@@ -41,8 +41,9 @@ struct unit *unit_named(struct host *host, const char *name)
                            .timer = {.run = on_timer, .kind = ENGINE_STEP}};
         *ARRAY_PUSH(host->mem, host->units) = u;
     }
-    if (!u->is_loaded) {
+    if (!unit_is_loaded(u)) {
         unit_file_read(host, name, &u->file);
+        u->limit_count = 0;
     }
     u->is_masked = u->file.is_masked;
     u->is_enabled = unit_starts_at_boot(host, name) || (u->is_other && u->file.path == NULL);
@@ -192,7 +193,6 @@ static void begin_start(struct unit *u)
     }
     unit_log(u, "Starting %s - %s...", u->name, u->file.description);
     unit_report_problems(u, &u->file.content.problems);
-    u->is_loaded = true;
     u->is_kept_down = false;
     u->result = RESULT_SUCCESS;
     u->invocation = text_printf(journal->mem, "%s-%llu", u->name, (unsigned long long)++u->starts);
@@ -504,7 +504,7 @@ void units_power_off(struct host *host)
         u->job = JOB_NONE;
         u->waiters.count = 0;
         u->main = u->control = u->group = u->main_code = u->sources[1].process = 0;
-        u->is_loaded = u->is_prepared = u->has_member = false;
+        u->is_prepared = u->has_member = false;
         u->limit_count = u->restarts = 0;
     }
 }

@@ -4,6 +4,7 @@
  *   unit_dependencies.c  jobs of related units     unit_keys.c    which keys are supported
  *   unit_process.c       sets up a command         unit_links.c   names, and enabled units
  *   unit_sandbox.c       the paths it may use      unit_status.c  what systemctl prints
+ *   unit_loading.c       when its files are read
  */
 #ifndef HOSTS_UNIT_H
 #define HOSTS_UNIT_H
@@ -86,8 +87,9 @@ struct unit {
     struct host *host;
     const char *name; /* such as etcd.service */
     struct unit_file file;
-    bool is_loaded;  /* changes of its files need daemon-reload */
-    bool is_enabled; /* it starts when the machine boots */
+    bool is_enabled;    /* it starts when the machine boots */
+    bool was_enabled;   /* at the last boot or daemon-reload */
+    bool had_own_links; /* unit_lacks_package_links at that time */
     bool is_masked;
     bool is_other; /* one of `other-units`: it has a state, but no processes */
     enum unit_phase phase;
@@ -128,6 +130,15 @@ extern const char *const unit_directories[]; /* in the order of their priority, 
 /* Returns the names in all of these directories, or in their subdirectory such as
  * "/etcd.service.d". */
 struct words unit_files_list(struct host *host, const char *below);
+
+/* unit_loading.c */
+/* True if changes of its files need daemon-reload. */
+bool unit_is_loaded(const struct unit *u);
+/* Reads the files of all units, as a boot and daemon-reload do. */
+void units_reload(struct host *host);
+/* Takes a script's request for etcd's package. A real machine on which etcd has never run may lack
+ * that, and its installation reloads the units. */
+void units_note_package(struct host *host);
 
 /* unit_keys.c */
 /* Sets the fields that follow from file->content. */
@@ -172,6 +183,9 @@ const char *unit_name_with_type(struct journal *journal, const char *name);
 const char *unit_real_name(struct host *host, const char *name);
 /* True for the targets, mounts and services that are active on any server. */
 bool unit_is_of_system(const char *name);
+/* A script that brings its own unit to an empty machine cannot count on the links of a package that
+ * it has not asked for. */
+bool unit_lacks_package_links(struct host *host, const char *name);
 bool unit_starts_at_boot(struct host *host, const char *name);
 /* Returns what `systemctl is-enabled` prints for a unit or an alias; "": there is no file. */
 const char *unit_file_state(struct host *host, const char *name);

@@ -80,9 +80,7 @@ static bool is_on_disk(struct host *host, const char *name)
     return machine_disk_inode(host->machine, admin_path(host, name) + 1) != 0;
 }
 
-/* A script that brings its own unit to an empty machine cannot count on the links of a package that
- * it has not asked for. */
-static bool lacks_package_links(struct host *host, const char *name)
+bool unit_lacks_package_links(struct host *host, const char *name)
 {
     const struct hosts_spec *spec = &host->hosts->spec;
     bool has_own_file = false;
@@ -101,7 +99,7 @@ static struct words links_of(struct host *host, const char *name)
 {
     struct words entries = {0};
     struct words links = {0};
-    const bool needs_own = lacks_package_links(host, name);
+    const bool needs_own = unit_lacks_package_links(host, name);
     files_list(host, UNIT_ADMIN_DIRECTORY, &entries);
     ARRAY_EACH (entry, entries) {
         if (text_ends_with(*entry, ".wants") || text_ends_with(*entry, ".requires")) {
@@ -287,7 +285,7 @@ void unit_links_change(struct host *host, const char *verb, const char *name, bo
     }
     if (word_is_in(verb, "enable reenable")) {
         host->is_package_wanted |=
-            strcmp(name, host->hosts->spec.unit) == 0 && !lacks_package_links(host, name);
+            strcmp(name, host->hosts->spec.unit) == 0 && !unit_lacks_package_links(host, name);
         add_enabling(host, &file, name, &removed, is_forced, script);
     }
 }

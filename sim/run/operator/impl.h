@@ -24,6 +24,7 @@ struct process {
     int64_t from_ns;
     size_t command; /* its last one, or NO_COMMAND */
     bool is_systemctl;
+    bool is_restore;
     bool has_forked;
     bool redirects; /* its stdout is a file that this command has opened */
     bool has_ended; /* or has become etcd, which outlives its command */
@@ -144,6 +145,10 @@ void snapshot_note_event(struct runbook *r, const struct client_event *event);
 /* `member` is that of the task's machine, or SIZE_MAX. */
 void snapshot_note_file(struct runbook *r, const struct task *task, size_t member,
                         const char *path);
+/* True for `snapshot restore` of etcd's tools. Each argument ends in NUL. */
+bool snapshot_is_restore(struct slice program, struct slice arguments);
+/* Takes the exit of such a process. */
+void snapshot_note_restore(struct runbook *r, const struct process *p, int code);
 void snapshot_note_exit(struct runbook *r, const struct task *task, int code);
 
 /* requests.c */

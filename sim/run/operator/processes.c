@@ -92,6 +92,7 @@ static void note_exec(struct runbook *r, struct process *p, struct slice argumen
     p->text = p->is_module ? p->ansible_task->module : line_of(r->timeline, program, arguments);
     p->tool = is_tool(program) ? p : NULL;
     p->is_systemctl = slice_eq_str(program, "systemctl");
+    p->is_restore = snapshot_is_restore(program, arguments);
     waits_note_exec(r, p);
     logins_note_exec(r, p);
 }
@@ -163,6 +164,9 @@ void runbook_on_process(struct program_watch *watch, const struct process_event 
         p->has_ended = true;
         break;
     case PROCESS_EXITED:
+        if (p->is_restore) {
+            snapshot_note_restore(r, p, (int)event->number);
+        }
         p->has_ended = true;
         command_end(r, p->command);
         break;

@@ -1,6 +1,7 @@
 /* The phases with which every run follows its timeline. */
 #include "base/macros.h"
 #include "base/text.h"
+#include "cluster/scripts.h"
 #include "journal/rule_results.h"
 #include "phases/phases.h"
 
@@ -42,6 +43,16 @@ void phase_await_recovery(const struct phase_host *host, int64_t began_ns)
     }
 }
 
+void settle_drop_if_misconfigured(struct timeline *t)
+{
+    if (t->s->runbook && t->s->settle && journal_goes_on(t->journal) &&
+        journal_leader(t->journal) == SIZE_MAX && given_peers_cannot_meet(&t->cluster)) {
+        t->settle.set = 0;
+        t->settle.stage = SETTLE_EXEMPTED;
+        t->journal->settle.done = true;
+    }
+}
+
 void phase_settle(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
@@ -53,6 +64,9 @@ void phase_settle(const struct phase_host *host)
     settle_begin(t);
     if (journal->member_count > 0) {
         phase_await_recovery(host, journal_now(journal));
+    }
+    if (!journal->settle.done) {
+        settle_drop_if_misconfigured(t);
     }
     journal->settle.timed_out = !journal->settle.done && journal_goes_on(journal);
     bool exempted = t->s->unbounded && t->beyond_budget;

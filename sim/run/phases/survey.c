@@ -1,6 +1,7 @@
 /* Records the state in which a runbook or the pods have left the members. The phase only waits. */
 #include "base/duration.h"
 #include "base/text.h"
+#include "cluster/scripts.h"
 #include "journal/runbook.h"
 #include "phases/phases.h"
 
@@ -109,6 +110,10 @@ static void read_logs(const struct timeline *t)
             (t->journal->survey.serving & bit(i)) == 0 ? survey_hindrance(&t->members[i]) : NULL;
     }
     t->journal->runbook->hindrances = all;
+    if (t->s->runbook) {
+        t->journal->runbook->wrong_settings =
+            given_peers_explain(&t->cluster, ~t->journal->survey.serving);
+    }
     warn_of_unknown_variables(t);
 }
 
@@ -129,6 +134,8 @@ void phase_survey_members(const struct phase_host *host)
         phase_advance(host, journal_now(journal) + LOOK_AGAIN_NS);
     }
     if (journal->survey.is_taken) {
+        /* A restart that the script has not waited for can come after the recovery. */
+        settle_drop_if_misconfigured(host->timeline);
         read_logs(host->timeline);
     }
 }

@@ -38,6 +38,10 @@ class Case(runbook_table.Case):
         case = self.json_table(FUNCTIONS + script, "--faults=none", *words)["cases"][0]
         self.assertFalse(case["fingerprint"])
 
+    def passes_with_outage(self, script):
+        case = self.json_table(FUNCTIONS + script, "--faults=none", ONE, "--known=runbook/quorum/stop")["cases"][0]
+        self.assertIn(case["result"], ("ok", "known"))
+
     def fails(self, script, fingerprint, text, *words, code=UNMET):
         case = self.json_table(FUNCTIONS + script, "--faults=none", *words, code=code)["cases"][0]
         self.assertEqual(case["fingerprint"], fingerprint, case["reason"])
@@ -60,6 +64,51 @@ class Restores(Case):
 
     def test_a_trial_on_a_spare_loses_nothing(self):
         self.passes("save 1; spread 2; restore 2; start 2; sleep 3; stop 2", ONE, "--spares=1", "--provisioned")
+
+
+OWN_WAL = """wal=/var/lib/etcd/wal
+    for i in $all; do ssh n$i "systemctl stop etcd; mv $data/member/wal $wal; echo ETCD_WAL_DIR=$wal >>/etc/default/etcd
+        systemctl start etcd"; done
+"""
+DELETION = "etcdctl put color blue; sleep 1; save 1; etcdctl del color; sleep 1\n"
+
+
+class UndoneRestores(Case):
+    def test_an_old_wal_undoes_the_restore(self):
+        script = f"all=1; {OWN_WAL} {DELETION} stop 1; %s; restore 1; ssh n1 chown -R etcd: $wal; start 1"
+        for accepted in [], [ACCEPT_LOSSES]:
+            self.fails(script % "true", "runbook/restore/undone", "its old WAL in /var/lib/etcd/wal", ONE, *accepted)
+        self.passes_with_outage(script % 'ssh n1 rm -r $wal; token="--wal-dir $wal"')
+
+    def test_a_failed_restore_is_not_hidden_by_its_accepted_outage(self):
+        self.fails(DELETION + "stop 1; ssh n1 $tool snapshot restore $file --data-dir $data; start 1",
+                   "runbook/restore/unused", "went on after exit code", ONE, ACCEPT_LOSSES)
+
+
+class FurtherUndoneRestores(Case):
+    def test_a_snapshot_in_place_of_the_database_repairs_only_a_minority(self):
+        copy = DELETION + "spread 2 3; stop $all; for i in $all; do ssh n$i cp $file $data/member/snap/db; done; start $all"
+        self.fails(f"all='1 2 3'; {copy}", "runbook/restore/undone", "on n1, n2, n3", ACCEPT_LOSSES)
+        self.passes(f"all=3; {copy}")
+
+    def test_a_copy_of_the_data_directory_needs_its_wal(self):
+        script = f"all=1; {OWN_WAL} stop 1; ssh n1 cp -a $data /root/copy; start 1; sleep 3; etcdctl put a 1; sleep 1\n"
+        self.fails(script + "stop 1; ssh n1 \"rm -r $data; mv /root/copy $data\"; start 1",
+                   "runbook/restore/undone", "old WAL", ONE, ACCEPT_LOSSES)
+
+    def test_moving_or_defragmenting_the_database_is_no_restore(self):
+        self.passes_with_outage(DELETION + """stop 1; ssh n1 "cp -a $data /root/copy; rm -r $data; mv /root/copy $data
+            $tool defrag --data-dir $data; chown -R etcd: $data"; start 1""")
+
+    def test_a_restore_of_a_stopped_member_has_to_be_used(self):
+        restore = "ssh n3 $tool snapshot restore $file --data-dir /var/lib/etcd/new"
+        self.fails(f"save 3; stop 3; {restore}; start 3", "runbook/restore/unused", "/var/lib/etcd/new")
+        self.passes(f"save 3; {restore}; stop 3; start 3")
+
+    def test_the_old_data_must_not_return(self):
+        self.fails(DELETION + """stop 1; ssh n1 mv $data /root/old; restore 1; start 1; sleep 3
+            stop 1; ssh n1 "rm -r $data; mv /root/old $data"; start 1""",
+                   "runbook/restore/undone", "the restore was undone", ONE, ACCEPT_LOSSES)
 
 
 class Backups(Case):

@@ -61,7 +61,7 @@ class Changes(Case):
         said = self.shown("ssh n3 systemctl stop etcd", code=UNMET)
         self.assertRegex(said, "changed nothing that could be read not read [a-z, ]*settings[a-z, ]* of n3")
 
-    def test_a_restore_takes_the_revision_back_once_and_warns_only_of_writes_that_it_has_lost(self):
+    def test_a_restore_takes_the_revision_back_once_and_is_no_warning(self):
         restore = on("n1", "systemctl stop etcd", "rm -rf /var/lib/etcd/default",
                      "etcdctl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd/default --name n1"
                      " --initial-cluster n1=http://10.0.0.1:2380 --initial-advertise-peer-urls http://10.0.0.1:2380",
@@ -72,7 +72,8 @@ class Changes(Case):
         self.assertEqual(repair["warnings"], [])
         self.assertIn("the restore drops", " ".join(repair["caveats"]))
         live = self.once(on("n1", "etcdctl snapshot save /var/backups/etcd.db", "sleep 1") + restore, "--members=1")
-        self.assertIn("the restore drops", live["warning"])
+        self.assertEqual(live["result"], "ok")
+        self.assertIn("the restore drops", " ".join(live["caveats"]))
 
     def test_a_long_list_of_keys_is_cut(self):
         puts = "".join(f"{{ctl: put /k/{i:03} v}}, " for i in range(103))

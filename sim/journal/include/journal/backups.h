@@ -50,6 +50,26 @@ struct restored_start {
     int64_t time_ns;
 };
 
+/* The start of a member on a backup as its database, beside the WAL that it had before. etcd then
+ * applies all later entries again. */
+struct replayed_start {
+    const struct database_content *content;
+    size_t member;
+    size_t epoch;
+    const char *wal_dir;
+    bool has_unused_wal; /* `snapshot restore` has written another WAL, which etcd does not use */
+    int64_t time_ns;
+};
+
+/* A process of `snapshot restore` that has exited. */
+struct restore_process {
+    size_t member;
+    const char *text;
+    int exit_code;
+    bool is_offline; /* the member of its machine did not run */
+    int64_t time_ns;
+};
+
 enum left_kind {
     LEFT_DATABASE,
     LEFT_DAMAGED, /* a database or an archive that is corrupt or cut off */
@@ -78,7 +98,10 @@ struct backup_record {
     ARRAY(struct snapshot_taken) snapshots;
     bool is_attempted; /* the runbook has tried to take a snapshot */
     ARRAY(struct restored_start) starts;
+    ARRAY(struct replayed_start) replays;
+    ARRAY(struct restore_process) restores;
     int64_t written_ns[SCENARIO_MEMBERS_MAX]; /* as in struct restored_start */
+    int64_t touched_ns[SCENARIO_MEMBERS_MAX]; /* when a program last changed a file or its name */
     /* At the end of the run: */
     bool is_surveyed;
     bool is_new_cluster;     /* the runbook has left another cluster epoch than the first */

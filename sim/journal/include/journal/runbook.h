@@ -11,6 +11,7 @@
 
 #include "base/array.h"
 #include "scenario/runbook.h"
+#include "scenario/scenario.h"
 
 enum change_kind {
     CHANGE_ADD_VOTER,
@@ -131,6 +132,10 @@ struct runbook_record {
     struct runbook_trial trial;
     /* For each member, once the survey is taken: why its peers refuse it; NULL: they do not. */
     const char **hindrances;
+    /* The settings that keep members from serving, a line for each; NULL: none was found. */
+    const char *wrong_settings;
+    /* For each member: a unit that the script last started without loading its changed files. */
+    const char *stale_units[SCENARIO_MEMBERS_MAX];
     bool met_fault; /* before its last exit, and other than the start state */
     ARRAY(struct runbook_attempt) attempts;
     /* In the order of their first changes. Steps and output number them from 1. */
@@ -150,6 +155,9 @@ struct runbook_record {
 };
 
 struct journal;
+
+/* To be called after the checkers. Of failures with the same verdict, the first names the run. */
+void runbook_put_cause_first(struct journal *journal);
 
 /* Returns the command as findings name it, with its task and machine. */
 const char *runbook_command_title(const struct journal *journal,

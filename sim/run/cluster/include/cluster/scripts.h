@@ -47,6 +47,11 @@ bool member_launch(struct member *m, const struct member_launch *launch);
  * its data directory. */
 struct flag_list member_initial_variables(const struct member *m);
 
+/* True if the settings that a runbook has given the members rule out any leader. */
+bool given_peers_cannot_meet(const struct cluster *cluster);
+/* Returns a line for each of these members whose settings keep it from serving; NULL: none. */
+const char *given_peers_explain(const struct cluster *cluster, uint64_t members);
+
 /* True if a script has restored the data of the first cluster from a snapshot. */
 bool cluster_began_restored(const struct cluster *cluster);
 /* Returns the member whose machine has this address or name in DNS; SIZE_MAX: none. */

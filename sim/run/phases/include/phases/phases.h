@@ -10,6 +10,9 @@
 void phase_read_expected_keys(const struct phase_host *host);
 /* Ends the faults, and requires the cluster to make progress. */
 void phase_settle(const struct phase_host *host);
+/* Ends the recovery without a quorum if a runbook's settings rule out any leader. The rules about
+ * runbooks then fail, and none about etcd's progress. */
+void settle_drop_if_misconfigured(struct timeline *t);
 /* Returns how long the settle phase may take. The default grows for members that are far apart. */
 int64_t settle_limit_ns(const struct timeline *t);
 /* Lets time pass until the run is told to stop, or that limit is over. It counts from `began_ns`,

@@ -10,7 +10,7 @@ import runbook_ends
 from runbook_ends import ALONE, drop_in, on
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import STALLED, UNDECIDED, UNMET
+from support.case import STALLED, UNDECIDED
 
 # `boot CHANGE` starts the members, each after the shell code CHANGE has altered its settings.
 BOOT = r"""

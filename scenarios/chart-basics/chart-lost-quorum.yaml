@@ -2,7 +2,6 @@ version: 2
 scenario: chart-lost-quorum
 about: |
   All pods but the last one are down for so long that a liveness probe which needs a quorum kills that one too.
-needs: {options: start-command}
 pods: {min-replicas: 2}
 members: replicas
 probe: {put: 10s}

@@ -14,6 +14,7 @@ timeline:
   - {if: trouble == power-off, when: running(etcd-0), within: 1h, after: 80ms, power-off: etcd-0, for: 15s, as: hit}
   - {if: trouble == deletion, when: running(etcd-0), within: 1h, after: 80ms, stop: etcd-0, for: 5s, as: hit}
   - {when: ready(all), within: 1h}
+  - {when: joined(all), within: 1m, optional: true}    # a start script has no readiness probe
   - {after: 10s}
 reaches:
   - {if: trouble != none, at: hit, when: running(etcd-0) and not joined(etcd-0)}

@@ -16,6 +16,7 @@ timeline:
   - {if: pod == cut-off, at: 0s, start: all}
   - {if: pod == cut-off, at: 14s, as: late}
   - {when: ready(all), within: 1h}
+  - {when: joined(all), within: 1m, optional: true}    # a start script has no readiness probe
   - {after: 10s}
 reaches:
   - {if: pod != last, at: late, when: not joined(etcd-0)}

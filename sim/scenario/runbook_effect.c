@@ -347,7 +347,7 @@ static const char *read_text(struct reading *r, const char *text)
 const char *runbook_effect_parse(struct text_list texts, const struct scenario *s, struct mem *mem,
                                  struct runbook_effect *effect, size_t *at)
 {
-    struct reading r = {effect, s, mem, NULL};
+    struct reading r = {effect, s, mem, ""};
     bool names_a_change = false;
     *effect = (struct runbook_effect){.is_stated = texts.count > 0};
     for (*at = 0; *at < texts.count; ++*at) {

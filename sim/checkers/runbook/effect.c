@@ -1,7 +1,6 @@
 /* Checks the effect that is stated for a runbook, after the runbook and after the reboots. */
 #include "effect.h"
 
-#include "base/assert.h"
 #include "base/text.h"
 #include "journal/backups.h"
 
@@ -12,8 +11,7 @@ struct runbook_effect effect_of_texts(const struct journal *journal, struct text
     struct runbook_effect effect;
     size_t at = 0;
     const char *mistake = runbook_effect_parse(texts, journal->s, journal->mem, &effect, &at);
-    ASSERT(mistake == NULL);
-    return effect;
+    return mistake == NULL ? effect : (struct runbook_effect){0};
 }
 
 struct runbook_effect effect_of_run(const struct journal *journal)
@@ -157,6 +155,13 @@ void check_runbook_effect(const struct facts *facts)
     }
     const struct runbook_effect effect = effect_of_run(journal);
     if (!effect.is_stated) {
+        size_t at = 0;
+        /* A tool such as `shrink` may have taken a machine away that --effect names. */
+        const char *refusal =
+            runbook_effect_refusal(&journal->options.apps, journal->s, journal->mem, &at);
+        if (refusal != NULL) {
+            fail_unobserved(journal, refusal);
+        }
         return;
     }
     if (!states->before.is_taken || !states->after.is_taken) {

@@ -41,7 +41,7 @@ static inline size_t first_member(uint64_t members)
     return (size_t)__builtin_ctzll(members);
 }
 
-/* effect.c: reads texts that are known to be valid. */
+/* effect.c: returns no effect if the texts have a mistake. */
 struct runbook_effect effect_of_texts(const struct journal *journal, struct text_list texts);
 /* Returns the effect that is stated for the run. */
 struct runbook_effect effect_of_run(const struct journal *journal);
@@ -60,6 +60,7 @@ bool setting_has_own_star(const char *name);
 /* Returns a value for a sentence, also if it is empty or NULL. */
 const char *value_in_words(const struct journal *journal, const char *value);
 
+/* effect_urls.c */
 /* The flags that belong to the URLs of the member list. */
 struct url_flags {
     const char *listed;
@@ -69,10 +70,15 @@ struct url_flags {
 
 /* Takes any of the three names; returns NULL for others. */
 const struct url_flags *url_flags_of(const char *name);
+/* True if the effect names the member's URLs, and the change has only put the new ones in place of
+ * the old ones. */
+bool urls_follow_effect(const struct comparison *c, const struct state_change *change,
+                        size_t member);
 
 /* effect_unnamed.c */
 /* Adds the changes that the effect does not name. Those that others can follow from come first. */
 void effect_compare_unnamed(struct comparison *c, const struct difference *difference);
+bool effect_names_setting(const struct runbook_effect *e, const char *name);
 /* Returns the members that the runbook has added in place of a member on the same machine. */
 uint64_t members_added_again(const struct journal *journal, const struct cluster_state *after);
 /* Returns the setting with the path of this kind of certificate. */

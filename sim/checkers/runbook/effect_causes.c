@@ -41,7 +41,7 @@ static struct changes changes_of(const struct journal *journal, unsigned kinds, 
             if (path != NULL && found.paths.count <= PATHS_SHOWN &&
                 !text_is_among(path, found.paths.items, found.paths.count) &&
                 !is_temporary(command, change->path)) {
-                text_list_add(&found.paths, found.paths.count < PATHS_SHOWN ? path : "others",
+                text_list_add(&found.paths, found.paths.count < PATHS_SHOWN ? path : "and others",
                               journal->mem);
             }
         }

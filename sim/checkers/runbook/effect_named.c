@@ -4,20 +4,6 @@
 #include "effect.h"
 #include "scenario/etcd_settings.h"
 
-const struct url_flags *url_flags_of(const char *name)
-{
-    static const struct url_flags rows[] = {
-        {"peer-urls", "initial-advertise-peer-urls", "listen-peer-urls"},
-        {"client-urls", "advertise-client-urls", "listen-client-urls"}};
-    for (const struct url_flags *row = rows; row < rows + COUNT(rows); row++) {
-        if (text_is_among(name, (const char *[]){row->listed, row->advertised, row->listening},
-                          3)) {
-            return row;
-        }
-    }
-    return NULL;
-}
-
 const char *value_in_words(const struct journal *journal, const char *value)
 {
     if (value == NULL) {

@@ -30,7 +30,7 @@ const char *certificate_setting(const char *kind)
     return certificate_settings[kind_named(kind)][0];
 }
 
-static bool names_setting(const struct runbook_effect *e, const char *name)
+bool effect_names_setting(const struct runbook_effect *e, const char *name)
 {
     ARRAY_EACH (named, e->settings) {
         if (strcmp(named->name, name) == 0) {
@@ -159,46 +159,6 @@ uint64_t members_added_again(const struct journal *journal, const struct cluster
 
 /* The facts of members --------------------------------------------------------------------------*/
 
-static bool list_has(const char *list, struct slice item)
-{
-    struct slice rest = slice_str(list != NULL ? list : "");
-    while (rest.len > 0) {
-        if (slice_eq(slice_cut(&rest, ','), item)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True if each item of the list is in one of the other two. */
-static bool is_within(const char *list, const char *first, const char *second)
-{
-    bool is_found = true;
-    for (struct slice rest = slice_str(list != NULL ? list : ""); rest.len > 0;) {
-        const struct slice item = slice_cut(&rest, ',');
-        is_found &= list_has(first, item) || list_has(second, item);
-    }
-    return is_found;
-}
-
-/* True if the effect names the member's URLs, and the change has only put the new ones in place of
- * the old ones. */
-static bool follows_urls(const struct comparison *c, const struct state_change *change, size_t i)
-{
-    const struct url_flags *urls = url_flags_of(change->name);
-    if (urls == NULL) {
-        return false;
-    }
-    const bool by_list = names_setting(c->effect, urls->listed);
-    if (!by_list && !names_setting(c->effect, urls->advertised)) {
-        return false;
-    }
-    const enum state_topic topic = by_list ? TOPIC_MEMBERS : TOPIC_SETTINGS;
-    const char *named = by_list ? urls->listed : urls->advertised;
-    return is_within(change->after, change->before, state_value(c->after, topic, named, i)) &&
-           is_within(change->before, change->after, state_value(c->before, topic, named, i));
-}
-
 static bool is_path_of_named_certificate(const struct runbook_effect *e, const char *setting)
 {
     for (enum certificate_kind kind = 0; kind < CERTIFICATE_KINDS; kind++) {
@@ -217,7 +177,7 @@ static bool follows_tls_setting(const struct runbook_effect *e, const struct sta
     const char *const *settings = certificate_settings[kind_named(change->name)];
     bool is_named = false;
     for (size_t i = 0; i < PATHS_OF_KIND && settings[i] != NULL; i++) {
-        is_named |= names_setting(e, settings[i]);
+        is_named |= effect_names_setting(e, settings[i]);
     }
     return is_named && (change->before == NULL || change->after == NULL);
 }
@@ -229,7 +189,7 @@ static bool is_named(const struct runbook_effect *e, enum state_topic topic, con
     switch (topic) {
     case TOPIC_VERSIONS: return e->version != NULL;
     case TOPIC_MEMBERS:
-    case TOPIC_SETTINGS: return name != NULL && names_setting(e, name);
+    case TOPIC_SETTINGS: return name != NULL && effect_names_setting(e, name);
     case TOPIC_CERTIFICATES: return name != NULL && names_certificate(e, kind_named(name));
     case TOPIC_KEYS:
         ARRAY_EACH (prefix, e->key_prefixes) {
@@ -257,7 +217,7 @@ static uint64_t unexplained(const struct comparison *c, const struct state_chang
     const uint64_t named = e->voters != 0 ? UINT64_MAX : e->added | e->learners;
     uint64_t members = change->members & ~(named & members_added_again(c->journal, c->after));
     for (uint64_t rest = members; rest != 0; rest &= rest - 1) {
-        members &= follows_urls(c, change, first_member(rest)) ? ~(rest & -rest) : UINT64_MAX;
+        members &= urls_follow_effect(c, change, first_member(rest)) ? ~(rest & -rest) : UINT64_MAX;
     }
     return members;
 }

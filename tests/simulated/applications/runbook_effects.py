@@ -8,7 +8,7 @@ import unittest
 
 import runbook_ends
 from credentials import ALL as ALL_ADDRESSES
-from credentials import OPENSSL
+from credentials import CLIENT_TLS, OPENSSL
 from runbook_ends import ALONE, RESTART, drop_in, on
 from runbook_table import PROMOTE, PROMOTION_BUG
 from upgrades import ETCD, version_of
@@ -194,6 +194,13 @@ class Certificates(Case):
         self.assert_unmet(self.RENEW + "scp cert.pem key.pem n1:/etc/", (*words, "--members=1"), "certificates",
                           "cert-file is /etc/tls/cert.pem")
         self.assert_unmet("etcdctl put a 1", (words[1], "--members=1"), "certificates", "--tls")
+
+    def test_the_listeners_and_paths_follow_when_clients_get_tls(self):
+        script = f"{OPENSSL}new_ca ca; issue ca {ALL_ADDRESSES}{CLIENT_TLS}"
+        words = *ALONE, "--effect=certificates=renewed,ca,client-urls=https://*:2379"
+        self.once(script, *words)
+        self.assert_unmet(script.replace("/CLIENT_URLS/s/http:/https:/g", "-e /CLIENT_URLS/s/http:/https:/g -e s/127.0.0.1:2379/127.0.0.1:9/"),
+                          words, "listen-client-urls")
 
     def test_a_new_ca_has_to_be_named(self):
         script = f"{OPENSSL}new_ca ca; issue ca {ALL_ADDRESSES}; scp ca/ca.pem cert.pem key.pem n1:/etc/tls/; ssh n1 {RESTART}"

@@ -1,0 +1,88 @@
+/* Tells which changes of a member's URLs follow from those that an effect names. */
+#include "base/macros.h"
+#include "base/text.h"
+#include "effect.h"
+
+const struct url_flags *url_flags_of(const char *name)
+{
+    static const struct url_flags rows[] = {
+        {"peer-urls", "initial-advertise-peer-urls", "listen-peer-urls"},
+        {"client-urls", "advertise-client-urls", "listen-client-urls"}};
+    for (const struct url_flags *row = rows; row < rows + COUNT(rows); row++) {
+        if (text_is_among(name, (const char *[]){row->listed, row->advertised, row->listening},
+                          3)) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+struct url_parts {
+    struct slice scheme;
+    struct slice host;
+    struct slice port;
+};
+
+static struct url_parts parts_of(struct slice url)
+{
+    const struct slice scheme = slice_cut(&url, ':');
+    size_t end = url.len;
+    while (end > 0 && url.ptr[end - 1] != ':') {
+        end--;
+    }
+    return (struct url_parts){scheme, slice_of(url.ptr, end), slice_from(url, end)};
+}
+
+static bool has_same_host(struct slice a, struct slice b)
+{
+    return slice_eq(parts_of(a).host, parts_of(b).host);
+}
+
+static bool has_same_scheme_and_port(struct slice a, struct slice b)
+{
+    return slice_eq(parts_of(a).scheme, parts_of(b).scheme) &&
+           slice_eq(parts_of(a).port, parts_of(b).port);
+}
+
+/* The list may be NULL, here and below. */
+static bool list_has(const char *list, struct slice url,
+                     bool (*is_like)(struct slice, struct slice))
+{
+    for (struct slice rest = slice_str(list != NULL ? list : ""); rest.len > 0;) {
+        if (is_like(slice_cut(&rest, ','), url)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if each URL of the list is in the other one, or is advertised. One at a host of the other
+ * list, such as 127.0.0.1, only needs an advertised scheme and port. */
+static bool is_within(const char *list, const char *other, const char *advertised)
+{
+    bool is_found = true;
+    for (struct slice rest = slice_str(list != NULL ? list : ""); rest.len > 0;) {
+        const struct slice url = slice_cut(&rest, ',');
+        is_found &= list_has(other, url, slice_eq) || list_has(advertised, url, slice_eq) ||
+                    (list_has(other, url, has_same_host) &&
+                     list_has(advertised, url, has_same_scheme_and_port));
+    }
+    return is_found;
+}
+
+bool urls_follow_effect(const struct comparison *c, const struct state_change *change,
+                        size_t member)
+{
+    const struct url_flags *urls = url_flags_of(change->name);
+    if (urls == NULL) {
+        return false;
+    }
+    const bool by_list = effect_names_setting(c->effect, urls->listed);
+    if (!by_list && !effect_names_setting(c->effect, urls->advertised)) {
+        return false;
+    }
+    const enum state_topic topic = by_list ? TOPIC_MEMBERS : TOPIC_SETTINGS;
+    const char *named = by_list ? urls->listed : urls->advertised;
+    return is_within(change->after, change->before, state_value(c->after, topic, named, member)) &&
+           is_within(change->before, change->after, state_value(c->before, topic, named, member));
+}

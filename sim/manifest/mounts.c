@@ -124,6 +124,10 @@ static void read_volume(struct reading *r, const struct tree *t, struct manifest
     const char *type = field_text(r, field_map(r, t, "hostPath"), "type", "");
     unsigned occasions =
         MANIFEST_ON_DELETION | (strcmp(type, "DirectoryOrCreate") != 0 ? MANIFEST_ON_FAILURE : 0);
+    if (is_shared && r->manifest->replicas <= 1 && r->options->apps.member.render != NULL) {
+        (void)reading_leaves_out(r, "Volume", volume->name);
+        return; /* a larger size gets a manifest of its own */
+    }
     if (is_shared) {
         occasions = r->manifest->replicas > 1 ? ALWAYS : MANIFEST_ON_UPGRADE;
     }

@@ -18,19 +18,30 @@ static void raise_to_validity(int64_t *seconds, struct slice text, struct mem *m
     }
 }
 
-int64_t chart_earliest_ns(const struct journal *journal)
+static void raise_to_manifest(int64_t *seconds, const struct manifest *manifest, struct mem *mem)
 {
-    const struct chart *chart = journal->options.apps.member.chart;
-    int64_t seconds = 0;
-    const struct manifest *manifest =
-        chart != NULL ? chart_install(chart, release_of_case(journal->s)).manifest : NULL;
     if (manifest == NULL) {
-        return 0;
+        return;
     }
     ARRAY_EACH (volume, manifest->volumes) {
         ARRAY_EACH (file, volume->files) {
-            raise_to_validity(&seconds, file->bytes, journal->mem);
+            raise_to_validity(seconds, file->bytes, mem);
         }
+    }
+}
+
+int64_t chart_earliest_ns(const struct journal *journal)
+{
+    const struct chart *chart = journal->options.apps.member.chart;
+    const struct release_key release = release_of_case(journal->s);
+    int64_t seconds = 0;
+    if (chart == NULL) {
+        return 0;
+    }
+    raise_to_manifest(&seconds, chart_install(chart, release).manifest, journal->mem);
+    if (release.is_upgraded) {
+        raise_to_manifest(&seconds, chart_upgrade(chart, release, release.replicas).manifest,
+                          journal->mem);
     }
     return seconds > 0 && seconds < LAST_SECONDS ? seconds * SEC_NS + MIN_NS : 0;
 }

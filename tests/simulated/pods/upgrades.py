@@ -146,6 +146,16 @@ class OnePod(Case):
     def test_a_moved_data_directory_is_a_second_cluster(self):
         self.upgrade(OLD, OLD.replace("etcd/data", "etcd/moved"), code=UNSAFE)
 
+    def test_a_single_pod_may_have_a_claim_of_its_own(self):
+        own = manifest(POD, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "first"}}],
+                       stateful_set={"volumeClaimTemplates": []})
+        self.check(UPGRADE, own, options=("--render", "cat m.yaml"))
+
+    def test_the_clock_begins_when_the_certificates_of_the_upgrade_are_valid(self):
+        self.execute("openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout key -out cert".split())
+        pod = container(f"openssl verify -CAfile /files/cert /files/cert && exec {ETCD}", FILES)
+        self.upgrade(OLD, manifest(pod, {"cert": (self.dir / "cert").read_text()}), options=("--leave-out", "Image/etcd"))
+
     def test_a_hook_that_deletes_keys_fails(self):
         script = "until etcdctl del a; do sleep 1; done"
         new = manifest({**POD, "lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", script]}}}})
@@ -217,7 +227,8 @@ class ThreePods(Case):
 class Members(Case):
     def test_a_member_that_leaves_with_its_pod_may_be_replaced(self):
         leaving = {"lifecycle": hook(LEAVE)}
-        self.upgrade(three(**leaving), three(JOIN, **leaving), "replaced by a new member", "because its pod removes it when it is deleted",
+        self.upgrade(three(**leaving), three(JOIN, **leaving), "replaced by a new member",
+                     "because its pod removes it when it is deleted",
                      replicas=3, options=("--verbose", chart_case.KNOWN_PROMOTION))
 
     def test_a_new_pod_that_replaces_an_intact_member_fails(self):

@@ -13,6 +13,7 @@ import unittest
 import yaml
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from simulated.pods import chart_case
 from support.case import STALLED, UNDECIDED, UNMET, BaseCase
 
 THREE = "members: [n1, n2, n3]\nleader: n1\nuntil: 3s\n"
@@ -66,6 +67,7 @@ ON_ETCD = [(ONE_ETCD + "tls: members\n",
 OF_RUNBOOK = [("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db, user: root}\n",
                "{lose-response: 1}, {await-command: 2}, {fail-start: 3}, {interrupt: 3, for: 1s}, {backup: /srv/b.db}"),
               ("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db}\n", "{at: 1s, runbook: begin}, {slow-start: 3}")]
+OF_CHART = [("members: [etcd-0]\nboot: quick\npods: {}\n", "{upgrade: chart}")]
 AT_CALLS = [("members: [n1]\napps: {w: {}}\nuntil: 3s\n",
              "{lose-request: {from: w, method: Put, key: a}}, "
              "{lose-request: {method: Txn, operation: delete}}, "
@@ -159,8 +161,8 @@ class Steps(Case):
     def test_each_key_of_a_step_has_a_case(self):
         schema = Schema(self.stdout("scenario", "schema"))
         step = {"$ref": "#/definitions/step"}
-        used = {key for _, steps in BUILT_IN + ON_ETCD + OF_RUNBOOK + AT_CALLS for one in load(f"[{steps}]")
-                for key in schema.used_keys(step, one)}
+        used = {key for _, steps in BUILT_IN + ON_ETCD + OF_RUNBOOK + OF_CHART + AT_CALLS
+                for one in load(f"[{steps}]") for key in schema.used_keys(step, one)}
         self.assertEqual(schema.all_keys(step, set()) - used, EXPANDED)
 
     def test_each_case_is_kept(self):
@@ -173,6 +175,8 @@ class Etcd(Case):
         self.check_kept(AT_CALLS, "--app",
                         r"w=while sleep 0.1; do etcdctl put a 1; printf '\ndel b\n\n\n' | etcdctl txn; done")
         self.check_kept(OF_RUNBOOK, "--on=sim:etcd", "--", "sh", "-c", RUNBOOK)
+        (self.dir / "m.yaml").write_text(chart_case.manifest(chart_case.container(f"exec {chart_case.ETCD}")))
+        self.check_kept(OF_CHART, "--on=sim:etcd", "--render", "cat m.yaml")
 
 
 class Verdicts(Case):

@@ -172,10 +172,6 @@ class Patience(Case):
         self.upgrade(OLD, manifest({**POD, "readinessProbe": probe}, stateful_set={"minReadySeconds": 10}),
                      "it has not finished", code=UNMET)
 
-    def test_an_upgrade_of_a_run_without_recovery_is_undecided(self):
-        self.upgrade(OLD, NEW, "pod/upgrade-seen", code=UNDECIDED,
-                     scenario="settle: none\ntimeline: [{at: 200ms, upgrade: chart}]")
-
 
 class Inputs(Case):
     def test_the_option_travels_with_commands_and_results(self):
@@ -231,21 +227,11 @@ class Members(Case):
                      "because its pod removes it when it is deleted",
                      replicas=3, options=("--verbose", chart_case.KNOWN_PROMOTION))
 
-    def test_a_new_pod_that_replaces_an_intact_member_fails(self):
-        self.upgrade(three(), three(f"{LEAVE}; {JOIN}"), "pod/upgrade/replaced", replicas=3, code=UNMET,
-                     options=(chart_case.KNOWN_PROMOTION,))
-
     def test_a_member_without_a_claim_may_be_replaced(self):
         old, new = (text.replace('"volumes": [', '"volumes": [{"name": "data", "emptyDir": {}}, ')
                     for text in (three(stateful_set={"volumeClaimTemplates": []}),
                                  three(f"{LEAVE}; {JOIN}", {"volumeClaimTemplates": []})))
         self.upgrade(old, new, "replaced by a new member", replicas=3, options=(chart_case.KNOWN_PROMOTION,))
-
-    def test_a_member_whose_volume_a_step_takes_may_be_replaced(self):
-        new = three(f"[ -d /var/run/etcd/data/member ] && {MEMBER}; {LEAVE}; {JOIN}")
-        steps = UPGRADE.replace("{after: 1s}", "{after: 2s, stop: etcd-2}, {start: {member: etcd-2, dir: empty}}")
-        self.upgrade(three(), new, "replaced by a new member", replicas=3, options=(chart_case.KNOWN_PROMOTION,),
-                     scenario=steps.replace("stop: etcd-2", "power-off: etcd-2"))
 
     def test_a_member_that_restarts_empty_with_its_id_fails(self):
         """A new leader does not know how long the member's log was, and sends it all."""

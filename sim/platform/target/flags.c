@@ -124,6 +124,11 @@ static bool has_any_spelling(const struct target *target, const char *name)
                        : has_flag(target, "", name);
 }
 
+bool target_has_known_settings(const struct target *target)
+{
+    return target != NULL && target->etcd;
+}
+
 bool target_ignores(const struct target *target, struct slice flag)
 {
     for (size_t i = 0; i < COUNT(tuning) && target->etcd; i++) {

@@ -8,6 +8,7 @@
 #include "journal/incident.h"
 #include "journal/runbook.h"
 #include "state_reading.h"
+#include "target/target.h"
 
 static const char *kept(struct state_reading *r, const char *text)
 {
@@ -69,14 +70,14 @@ static void reading_end(struct state_reading *r, struct mem_pool *pool)
 /* Returns why the process of a listed member tells nothing about it; NULL: it does. */
 static const char *why_unreadable(const struct state_reading *r, const struct member *m)
 {
-    const struct target *server = member_server(m);
     if (!m->view->running) {
         return "does not run";
     }
     if (m->view->foreign || m->view->epoch != r->journal->epoch) {
         return "runs in another cluster";
     }
-    return m->scripted == NULL || server == NULL || !server->etcd ? "is no stock etcd" : NULL;
+    const bool is_known = m->scripted != NULL && target_has_known_settings(member_server(m));
+    return is_known ? NULL : "is no stock etcd";
 }
 
 /* Returns the members whose keys can be read. */

@@ -38,6 +38,8 @@ void target_hide_new_tools(struct target *target, const struct scenario *s, cons
                            struct mem *mem);
 /* Appends a line CHECKSUM PATH for the backup with which members begin, if there is one. */
 void target_add_backup_checksum(const struct scenario *s, struct buf *out);
+/* True if the table of scenario/etcd_settings.h describes this program. The target may be NULL. */
+bool target_has_known_settings(const struct target *target);
 /* True if the flag only tunes sizes inside of quorated, and is not passed to this program. */
 bool target_ignores(const struct target *target, struct slice flag);
 /* etcd has no such flag, but a variable for the size of its WAL segments. */

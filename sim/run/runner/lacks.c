@@ -189,7 +189,8 @@ static void check_downloads(struct run *run)
     }
 }
 
-/* True for what a script uses to find out whether etcd runs, or what it has open. */
+/* True for what a script uses to find out whether etcd runs, or what it has open. Where etcd
+ * does not run, such a tool would find nothing either. */
 static bool shows_member(const struct lack *lack)
 {
     static const char *const tools[] = {"ps",      "pgrep",   "pkill",    "pidof",
@@ -197,7 +198,7 @@ static bool shows_member(const struct lack *lack)
                                         "ss",      "netstat", "sockstat", "start-stop-daemon"};
     for (size_t i = 0; i < COUNT(tools) && lack->kind == LACK_COMMAND; i++) {
         if (strcmp(lack->name, tools[i]) == 0) {
-            return true;
+            return lack->is_beside_member;
         }
     }
     return lack->kind == LACK_OF_MEMBER;

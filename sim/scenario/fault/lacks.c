@@ -67,6 +67,7 @@ struct met_lack *lacks_meet(struct lacks *lacks, const struct lack *lack, const 
         memmove(&all[replaced], &all[replaced + 1], (--lacks->met.count - replaced) * sizeof(met));
     }
     met.last_ns = now_ns;
+    met.lack.is_beside_member |= lack->is_beside_member;
     *ARRAY_PUSH(lacks->mem, lacks->met) = met;
     return &lacks->met.items[lacks->met.count - 1];
 }

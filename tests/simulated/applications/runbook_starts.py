@@ -157,6 +157,10 @@ class Guards(Case):
         case = self.once(on("n1", "cat /proc/1/cgroup", "tell-the-team", "touch /etc/a"), *ALONE)
         self.assertIn("tell-the-team is not installed", " ".join(case["caveats"]))
 
+    def test_a_look_that_cannot_have_missed_the_member_passes(self):
+        self.once("sockstat; " + on("n1", "cat /proc/$(pidof etcd)/io", "systemctl stop etcd", "sockstat",
+                                    "systemctl start etcd"), *ALONE)
+
 
 if __name__ == "__main__":
     unittest.main()

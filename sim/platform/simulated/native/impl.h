@@ -186,6 +186,8 @@ bool stand_in_recognises(const struct native *native, const char *path,
                          const struct stub_program *program);
 /* Receives STUB_SERVER_EXEC and STUB_SERVER_SIGNAL. */
 void stand_in_report(struct native *native, const struct stub_message *message);
+/* Returns the member that runs on the machine of this program; NULL: none does. */
+const struct native *stand_in_member(const struct native *native);
 /* Renews stub_shared.server_files, if a process of this program stands in for a member. */
 void stand_in_list_files(struct native *native);
 

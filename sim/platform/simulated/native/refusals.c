@@ -51,8 +51,9 @@ static int64_t now_ns(const struct native *native)
 void refusals_note_request(struct native *native, const struct lack *lack, bool is_deliberate)
 {
     if (native_lacks(native) != NULL) {
-        lacks_ask(native_lacks(native), lack);
         native->last_lack = *lack;
+        native->last_lack.is_beside_member = stand_in_member(native) != NULL;
+        lacks_ask(native_lacks(native), &native->last_lack);
         native->is_after_lack = is_deliberate && !is_usual_probe(lack->name);
     }
 }

@@ -122,15 +122,22 @@ void stand_in_note_port(const struct native *member, uint32_t address, uint16_t 
     turn_leave(turn);
 }
 
+const struct native *stand_in_member(const struct native *native)
+{
+    const struct native_installation *installation = native->installation;
+    return installation != NULL && installation->server != NULL
+               ? node_attached(installation->server)
+               : NULL;
+}
+
 void stand_in_list_files(struct native *native)
 {
     const struct native_installation *installation = native->installation;
-    if (installation == NULL || installation->starter != native->node ||
-        installation->server == NULL) {
+    if (installation == NULL || installation->starter != native->node) {
         return;
     }
     struct stub_shared *shared = native->child.shared;
-    const struct native *member = node_attached(installation->server);
+    const struct native *member = stand_in_member(native);
     shared->server_file_count =
         member != NULL ? filesystem_list_open(native_filesystem(member), shared->server_files) : 0;
 }

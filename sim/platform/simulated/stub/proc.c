@@ -123,13 +123,27 @@ static bool does_without(const char *program)
     return false;
 }
 
+/* True for the files of a process that have statistics, threads or hints for the kernel. They say
+ * nothing about which process it is, or what it has open. */
+static bool is_statistic(const char *name)
+{
+    static const char *const beginnings[] = {"io",    "sched", "smaps",   "numa_maps", "oom_",
+                                             "wchan", "stack", "syscall", "task"};
+    for (size_t i = 0; i < COUNT(beginnings); i++) {
+        if (text_begins(name, beginnings[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if a runbook looks for a missing name that would tell it about the member. */
 static bool is_about_member(uint64_t dir, const char *name)
 {
     const bool concerns_member =
         place_of(dir) == PROC_ROOT ? strcmp(name, "locks") == 0
                                    : place_of(dir) == PROC_PROCESS && process_of(dir)->is_stand_in;
-    return concerns_member && SHARED->start.reports_processes &&
+    return concerns_member && !is_statistic(name) && SHARED->start.reports_processes &&
            !does_without(current->process->heritage.program);
 }
 

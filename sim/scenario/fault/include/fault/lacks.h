@@ -27,7 +27,8 @@ enum lack_kind {
 
 struct lack {
     enum lack_kind kind;
-    int error; /* the errno of a feature */
+    int error;             /* the errno of a feature */
+    bool is_beside_member; /* etcd ran on the machine that lacked it */
     char name[512];
 };
 

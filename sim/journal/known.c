@@ -135,6 +135,9 @@ bool known_entry_has_bug(struct slice entry, const struct scenario *s, const str
 enum known_match known_match(struct slice entry, const struct scenario *s,
                              const struct run_failure *failure, const char *identifier)
 {
+    if (failure->reason != NULL && strstr(failure->reason, KNOWN_NEVER) != NULL) {
+        return KNOWN_NOT;
+    }
     if (entry_names(entry, s, failure->fingerprint) ||
         entry_names_cause(entry, s, failure->fingerprint, identifier) ||
         entry_names_former(entry, s, &failure->cause.former) ||

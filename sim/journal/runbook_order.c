@@ -1,6 +1,7 @@
 /* Lets a runbook's mistake lead the report, ahead of the failures that follow from it. */
 #include "base/text.h"
 #include "journal/backups.h"
+#include "journal/known.h"
 #include "journal/rule_results.h"
 #include "journal/runbook.h"
 
@@ -22,7 +23,7 @@ static void join_replayed_writes(struct journal *journal)
 {
     const struct rule *restore = rule_at(RULE_RUNBOOK_RESTORE);
     if (!journal_has_failure(journal, restore, "undone") ||
-        journal->runbook->backups->replays.count == 0) {
+        journal->runbook->backups->undone_ns == 0) {
         return;
     }
     struct failure *all = journal->failures.items;
@@ -30,8 +31,8 @@ static void join_replayed_writes(struct journal *journal)
     size_t kept = 0;
     for (size_t i = 0; i < journal->failures.count; i++) {
         if (all[i].verdict == VERDICT_UNSAFE &&
-            all[i].time_ns >= journal->runbook->backups->replays.items[0].time_ns) {
-            buf_printf(&also, "\nalso broken: %s", all[i].checker);
+            all[i].time_ns >= journal->runbook->backups->undone_ns) {
+            buf_printf(&also, KNOWN_NEVER "%s", all[i].checker);
             journal->tally.rules[rule_number(all[i].row)].broken--;
         } else {
             all[kept++] = all[i];

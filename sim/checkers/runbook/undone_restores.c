@@ -51,38 +51,88 @@ static const struct left_file *unused_on(const struct journal *journal, size_t m
     return NULL;
 }
 
-/* Fails if a member was started on its old data after the last restore on its machine, which has
- * failed, or for which it was stopped. Any other restore may be the test of a backup. */
+/* Returns why the member that was started after this restore does not run on its data: it has
+ * failed, or etcd was stopped for it and uses another directory. NULL: it may have tested a backup.
+ */
+static const char *why_in_vain(struct journal *journal, const struct restore_process *restore)
+{
+    const struct left_file *unused = unused_on(journal, restore->member);
+    if (restore->exit_code != 0) {
+        return text_printf(journal->mem, "the runbook went on after exit code %d of `%s`",
+                           restore->exit_code, restore->text);
+    }
+    return restore->is_offline && unused != NULL
+               ? text_printf(journal->mem, "the restore wrote %s, which etcd does not use",
+                             left_file_name(journal, unused))
+               : NULL;
+}
+
+/* True if the runbook has kept so many members stopped at once that the others were no quorum. */
+static bool has_stopped_cluster(const struct journal *journal)
+{
+    const size_t voters = journal->survey.config.voter_count;
+    /* Those that were down when it began count as well. */
+    uint64_t stopped = journal->runbook->start.down;
+    ARRAY_EACH (command, journal->runbook->commands) {
+        ARRAY_EACH (change, command->changes) {
+            if (change->member == SIZE_MAX || !survey_votes(&journal->survey, change->member)) {
+                continue;
+            }
+            if (change->kind == CHANGE_STOP) {
+                stopped |= bit(change->member);
+            } else if (change->kind == CHANGE_START) {
+                stopped &= ~bit(change->member);
+            }
+            if ((size_t)__builtin_popcountll(stopped) + oracle_quorum(voters) > voters) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Looks at the last restore on each machine. A restore is for the whole cluster, so it has failed
+ * if it was in vain on a quorum, or if the runbook has stopped the cluster. On fewer members of a
+ * cluster that goes on serving, it may be the test of a cold backup, or a repair that then took
+ * another way. */
 static void check_restore_processes(struct journal *journal)
 {
     const struct backup_record *record = journal->runbook->backups;
+    struct breach breach = {.what = NO_EFFECT, .place = "unused"};
+    struct cause last_start = {0};
+    const char *last_why = NULL;
     uint64_t seen = 0;
+    uint64_t in_vain = 0; /* the members on whose own machines that was so */
     bool has_seen_operator = false;
     for (size_t i = record->restores.count; i-- > 0;) {
         const struct restore_process *restore = &record->restores.items[i];
         const uint64_t machine = restore->member != SIZE_MAX ? bit(restore->member) : 0;
         const bool is_last = machine != 0 ? (seen & machine) == 0 : !has_seen_operator;
         const struct cause start = start_after(journal, restore);
-        const struct left_file *unused = unused_on(journal, restore->member);
         seen |= machine;
         has_seen_operator |= machine == 0;
         if (!is_last || start.change == NULL ||
-            (journal->survey.serving & bit(start.change->member)) == 0 ||
-            (restore->exit_code == 0 && (!restore->is_offline || unused == NULL))) {
+            (journal->survey.serving & bit(start.change->member)) == 0) {
             continue;
         }
-        const char *why =
-            restore->exit_code != 0
-                ? text_printf(journal->mem, "the runbook went on after exit code %d of `%s`",
-                              restore->exit_code, restore->text)
-                : text_printf(journal->mem, "the restore wrote %s, which etcd does not use",
-                              left_file_name(journal, unused));
-        cause_blame(journal, RULE_RUNBOOK_RESTORE, start,
-                    (struct breach){.what = NO_EFFECT,
-                                    .details = failure_wrapped(journal, why),
-                                    .place = "unused",
-                                    .members = bit(start.change->member)});
+        const char *why = why_in_vain(journal, restore);
+        if (why != NULL) {
+            in_vain |= machine;
+            breach.members |= bit(start.change->member);
+            last_start = last_why != NULL ? last_start : start;
+            last_why = last_why != NULL ? last_why : why;
+        }
+    }
+    if (last_why == NULL) {
         return;
+    }
+    if (has_stopped_cluster(journal) || (size_t)__builtin_popcountll(in_vain) >=
+                                            oracle_quorum(journal->survey.config.voter_count)) {
+        breach.details = failure_wrapped(journal, last_why);
+        cause_blame(journal, RULE_RUNBOOK_RESTORE, last_start, breach);
+    } else {
+        warn_of(journal,
+                text_printf(journal->mem, "no member runs on restored data: %s", last_why));
     }
 }
 
@@ -118,6 +168,7 @@ static void check_replays(struct journal *journal)
     if (!is_of_cluster) {
         return;
     }
+    journal->runbook->backups->undone_ns = first->time_ns;
     const char *why = text_printf(
         journal->mem,
         "%s has started on the backup (%s) and its old WAL in /%s, from which etcd applies all "

@@ -100,10 +100,18 @@ class FurtherUndoneRestores(Case):
         self.passes_with_outage(DELETION + """stop 1; ssh n1 "cp -a $data /root/copy; rm -r $data; mv /root/copy $data
             $tool defrag --data-dir $data; chown -R etcd: $data"; start 1""")
 
-    def test_a_restore_of_a_stopped_member_has_to_be_used(self):
-        restore = "ssh n3 $tool snapshot restore $file --data-dir /var/lib/etcd/new"
-        self.fails(f"save 3; stop 3; {restore}; start 3", "runbook/restore/unused", "/var/lib/etcd/new")
-        self.passes(f"save 3; {restore}; stop 3; start 3")
+    def test_a_restore_has_to_be_used_unless_it_can_be_the_test_of_a_backup(self):
+        restore = "ssh n$i $tool snapshot restore $file --data-dir /var/lib/etcd/new"
+        offline = f"for i in %s; do save $i; stop $i; {restore}; ssh n$i systemctl start etcd; done"
+        self.fails(offline % "2 3", "runbook/restore/unused", "/var/lib/etcd/new")
+        self.fails(f"i=3; save 3; stop 2 3; {restore}; start 2 3", "runbook/restore/unused", "/var/lib/etcd/new", ACCEPT_LOSSES)
+        self.passes(f"for i in 2 3; do save $i; {restore}; stop $i; ssh n$i systemctl start etcd; done")
+        cold_test = self.json_table(FUNCTIONS + offline % "3", "--faults=none")["cases"][0]
+        self.assertIn("/var/lib/etcd/new", cold_test["warning"])
+
+    def test_accepting_an_undone_restore_does_not_accept_the_unsafe_results(self):
+        script = f"all='1 2 3'; {OWN_WAL} {DELETION} spread 2 3; stop $all; restore $all; start $all; sleep 8"
+        self.fails(script, "runbook/restore/undone", "also broken", ACCEPT_LOSSES, "--known=runbook/restore")
 
     def test_the_old_data_must_not_return(self):
         self.fails(DELETION + """stop 1; ssh n1 mv $data /root/old; restore 1; start 1; sleep 3

@@ -104,7 +104,8 @@ struct backup_record {
     int64_t touched_ns[SCENARIO_MEMBERS_MAX]; /* when a program last changed a file or its name */
     /* At the end of the run: */
     bool is_surveyed;
-    bool is_new_cluster;     /* the runbook has left another cluster epoch than the first */
+    int64_t undone_ns;   /* of the first of the replays that have undone a restore; 0: none has */
+    bool is_new_cluster; /* the runbook has left another cluster epoch than the first */
     struct left_files files; /* archives are replaced by their content */
     /* The database of each member that serves, in a new cluster. */
     const struct database_content *members[SCENARIO_MEMBERS_MAX];

@@ -7,6 +7,9 @@
 
 /* The entry that stands for all bugs and hazards that the version of etcd has. */
 #define KNOWN_ETCD_BUGS "etcd-bugs"
+/* Begins a line of a failure's reason that names an unsafe failure which was joined to it. No entry
+ * matches such a failure, because it would accept more than it names. */
+#define KNOWN_NEVER "\nalso broken, so that --known cannot accept this: "
 
 enum known_match {
     KNOWN_NOT,

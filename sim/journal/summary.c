@@ -135,7 +135,7 @@ struct run_summary journal_summary(const struct journal *journal)
         sum.has_unfinished_step |= journal->steps[i].is_left_over;
     }
     ARRAY_EACH (caveat, journal->caveats) {
-        sum.caveats |= is_runbook_warning(journal, caveat) ? 0 : bit(caveat->kind);
+        sum.caveats |= is_about_runbook(journal, caveat) ? 0 : bit(caveat->kind);
     }
     if (worst != NULL) {
         sum.verdict = worst->verdict;

@@ -7,6 +7,7 @@
 #include "impl.h"
 #include "journal/member_sets.h"
 #include "journal/runbook.h"
+#include "journal/runbook_warnings.h"
 #include "upgrade.h"
 
 #define JSON_KEYS_MAX 100
@@ -127,6 +128,13 @@ static void write_json(const struct run_differences *d, struct buf *out)
     } else {
         json_null(&j);
     }
+    json_key_array(&j, "restore");
+    ARRAY_EACH (caveat, d->journal->caveats) {
+        if (is_restore_cost(d->journal, caveat)) {
+            json_cstr(&j, caveat->text);
+        }
+    }
+    json_array_end(&j);
     json_key_array(&j, "not_read");
     size_t unread_keys = 0;
     ARRAY_EACH (gap, d->made.gaps) {

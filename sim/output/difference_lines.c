@@ -9,6 +9,7 @@
 #include "figures/labels.h"
 #include "journal/endpoints.h"
 #include "journal/member_sets.h"
+#include "journal/runbook_warnings.h"
 
 #define NAMES_SHOWN   5  /* of keys, backups and defaults */
 #define NAME_COLUMNS  60 /* of a key or a path */
@@ -408,6 +409,12 @@ void difference_write_lines(const struct run_differences *d, struct buf *out)
         add_line(&made, d->made.gaps.count > 0 ? "nothing that could be read" : "nothing");
     }
     add_changes(&rebooted);
+    made.label = "restore";
+    ARRAY_EACH (caveat, d->journal->caveats) {
+        if (is_restore_cost(d->journal, caveat)) {
+            add_line(&made, caveat->text);
+        }
+    }
     made.label = "not read";
     add_gaps(&made);
     made.label = LABEL_BESIDES;

@@ -99,7 +99,7 @@ void write_remarks(const struct journal *journal, struct buf *out)
     ARRAY_EACH (caveat, journal->caveats) {
         if (is_runbook_warning(journal, caveat)) {
             add_line("warning\t", caveat->text, out);
-        } else if (!caveat_is_not_done(caveat->kind)) {
+        } else if (!is_about_runbook(journal, caveat) && !caveat_is_not_done(caveat->kind)) {
             add_line(LABEL_CAVEAT "\t", caveat->text, out);
         }
     }

@@ -156,7 +156,7 @@ static bool is_prominent(const struct caveat *caveat)
 static bool is_minor(const struct journal *journal, const struct caveat *caveat)
 {
     return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat) &&
-           !is_runbook_warning(journal, caveat);
+           !is_about_runbook(journal, caveat);
 }
 
 static void print_prominent_caveats(struct printing *t)

@@ -56,7 +56,7 @@ static void json_caveats(const struct journal *journal, struct json *j)
 {
     json_key_array(j, "caveats");
     ARRAY_EACH (caveat, journal->caveats) {
-        if (is_runbook_warning(journal, caveat)) {
+        if (is_about_runbook(journal, caveat)) {
             continue;
         }
         json_object(j);

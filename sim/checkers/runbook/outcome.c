@@ -133,6 +133,17 @@ static bool check_serves(struct journal *journal)
     return false;
 }
 
+/* True if the runbook has tried to add a member, and has added none. */
+static bool failed_to_add(const struct journal *journal)
+{
+    bool has_tried = false;
+    ARRAY_EACH (request, runbook_process(journal)->requests.list) {
+        has_tried |= request->method == METHOD_MEMBER_ADD;
+    }
+    const unsigned adds = KIND(CHANGE_ADD_VOTER) | KIND(CHANGE_ADD_LEARNER);
+    return has_tried && cause_before(journal, adds, SIZE_MAX, INT64_MAX).change == NULL;
+}
+
 /* Returns the members for EXEMPTION_DOWN_BEFORE. */
 static uint64_t down_before(const struct journal *journal)
 {
@@ -158,6 +169,9 @@ static void check_success(struct journal *journal)
         return;
     }
     rule_held(journal, RULE_RUNBOOK_COMPLETE);
+    if (failed_to_add(journal)) { /* the difference cannot show a refusal */
+        remains_add(&remains, "each `member add` was refused");
+    }
     if (remains.words.len > 0) {
         warn_of(journal, text_printf(journal->mem, "the runbook reports success, but %s",
                                      buf_cstr(&remains.words)));

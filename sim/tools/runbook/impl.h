@@ -129,6 +129,8 @@ void table_write_grid(const struct runbook_table *table, struct buf *out);
 void table_write_indented(const char *text, size_t indent, struct buf *out);
 
 /* differences.c */
+/* Returns words such as "etcd 3.5.30 on n1, n2; 3.4.23 on n3". */
+const char *case_versions(const struct runbook_table *table, const struct table_case *c);
 /* True for the first case with a fault that has changed other things than all before it. */
 bool case_has_other_difference(const struct runbook_table *table, const struct table_case *c);
 /* Returns the names of the cases that have changed the same things as this one. */

@@ -225,6 +225,7 @@ void table_page(const struct runbook_table *table, struct buf *out)
     table_write_totals(table, out);
     buf_add_str(out, "</p>\n<p>Without faults: ");
     write_link(&table->cases.items[0], out);
+    say(out, "; at the end, ", case_versions(table, &table->cases.items[0]));
     say(out, "</p>\n<p>", table->gap != NULL ? table->gap : "");
     buf_add_str(out, "</p>\n");
     write_difference(table, out);

@@ -176,6 +176,9 @@ void table_text(const struct runbook_table *table, const char *page, struct buf 
                output_server(table->options.target), (unsigned long long)table->options.seed);
     added_flags_write(&table->added_flags, out);
     add_first_case(&table->cases.items[0], out);
+    buf_printf(out, "%-*s", LABEL_COLUMNS, "at the end");
+    text_wrap(out, case_versions(table, &table->cases.items[0]), LABEL_COLUMNS,
+              TABLE_COLUMNS - LABEL_COLUMNS);
     difference_print_lines(table->cases.items[0].difference.lines, 0, out);
     table_write_grid(table, out);
     add_other_differences(table, out);

@@ -24,7 +24,7 @@ void remarks_describe(const struct journal *journal, struct buf *out)
     }
     buf_add_u8(out, '\0');
     ARRAY_EACH (caveat, journal->caveats) {
-        if (!is_runbook_warning(journal, caveat) && !caveat->is_routine &&
+        if (!is_about_runbook(journal, caveat) && !caveat->is_routine &&
             !caveat_is_not_done(caveat->kind)) {
             describe(caveat->text, out);
         }
@@ -62,7 +62,7 @@ void case_take_remarks(struct runbook_table *table, struct table_case *c, struct
     }
 }
 
-/* Times, revisions and the number of writes that a restore drops differ from case to case. */
+/* Times, revisions and the numbers of commands differ from case to case. */
 static bool differ_only_in_numbers(const char *a, const char *b)
 {
     struct slice rest_a = slice_str(a);

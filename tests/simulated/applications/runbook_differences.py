@@ -52,7 +52,8 @@ class Changes(Case):
         self.assertIn("100000 -&gt; 77", self.page())
 
     def test_a_restart_changes_nothing(self):
-        self.assertIn("changed nothing besides the revision has risen", self.shown(on("n1", RESTART), *ALONE))
+        self.assertRegex(self.shown(on("n1", RESTART), *ALONE),
+                         r"at the end etcd 3\.\d\.\d+ on n1 changed nothing besides the revision has risen")
 
     def test_what_only_the_reboot_loads_is_shown_apart(self):
         self.assertIn("changed nothing at reboot snapshot-count on n1: 100000 -> 77", self.shown(on("n1", COUNT), *ALONE))
@@ -70,10 +71,11 @@ class Changes(Case):
         self.assertEqual(([change["name"] for change in repair["difference"]["changes"]], repair["difference"]["at_reboot"]),
                          (["revision"], []))
         self.assertEqual(repair["warnings"], [])
-        self.assertIn("the restore drops", " ".join(repair["caveats"]))
-        live = self.once(on("n1", "etcdctl snapshot save /var/backups/etcd.db", "sleep 1") + restore, "--members=1")
-        self.assertEqual(live["result"], "ok")
-        self.assertIn("the restore drops", " ".join(live["caveats"]))
+        self.assertIn("the restore drops", " ".join(repair["difference"]["restore"]))
+        self.assertNotIn("restore", " ".join(repair["caveats"]))
+        live = self.shown(on("n1", "etcdctl snapshot save /var/backups/etcd.db", "sleep 1") + restore, "--members=1")
+        self.assertRegex(live, "no faults ok.* restore the restore drops .* there was no quorum .* besides")
+        self.assertNotIn("caveat", live)
 
     def test_a_long_list_of_keys_is_cut(self):
         puts = "".join(f"{{ctl: put /k/{i:03} v}}, " for i in range(103))
@@ -98,6 +100,10 @@ class Warnings(Case):
         run = self.json("run", "--json", *shlex.split(case["replay"])[2:])
         self.assertEqual((run["runbook_warnings"], run["difference"]), ([warning], case["difference"]))
         self.assertNotIn(warning, json.dumps(run["caveats"]))
+
+    def test_a_refused_addition_that_the_script_ignores_is_a_warning(self):
+        case = self.once("etcdctl member add n4 --learner --peer-urls http://10.0.0.1:2380; " + on("n1", "touch /etc/a"), *ALONE)
+        self.assertEqual(case["warning"], "the runbook reports success, but each `member add` was refused")
 
     def test_a_member_that_catches_up_with_the_others_gets_no_warning(self):
         scenario = self.scenario("members: {n1: {}, n2: {flags: {snapshot-count: 77}}, n3: {flags: {snapshot-count: 77}}}")

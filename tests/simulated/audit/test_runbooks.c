@@ -241,7 +241,7 @@ static void test_only_a_real_restore_may_stop_the_cluster_and_drop_writes(void *
     struct fixture f;
     (void)state;
     passes(ONE "runbook: true\n", SAVE("n1") "sleep 1; " STOP("n1") RESTORE("1", "default", ""),
-           "the restore drops");
+           "");
     EXEMPTED(EXEMPTION_RESTORE_OUTAGE);
     EXEMPTED(EXEMPTION_AFTER_BACKUP);
     run_script(&f, ONE "runbook: true\n", SAVE("n1") STOP("n1") RESTORE("1", "other", ""));

@@ -314,9 +314,19 @@ static bool may_count_on_keys(const struct scenario *s)
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;
         const struct step_expect *expect = &s->steps[i].expect;
+        const char *when = s->steps[i].trigger.when_text;
         may |= expect->contains.count > 0 || expect->stdout_text != NULL;
+        may |=
+            when != NULL && (strstr(when, "commit(") != NULL || strstr(when, "applied(") != NULL);
+        may |= a->kind == ACTION_CTL && ctl_action_is(&a->ctl, "put", NULL) && expect->present &&
+               !expect->ok && expect->outcome != STEP_OUTCOME_OK;
         may |= a->kind == ACTION_CTL && !ctl_action_is(&a->ctl, "put", NULL) &&
                !ctl_action_is(&a->ctl, "member", NULL);
+    }
+    for (size_t i = 0; i < s->expect_count; i++) {
+        may |= tree_get(s->expects[i], "keys") != NULL ||
+               tree_get(s->expects[i], "database-bytes") != NULL ||
+               tree_get(s->expects[i], "database-used-bytes") != NULL;
     }
     return may;
 }

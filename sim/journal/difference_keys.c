@@ -9,12 +9,14 @@
 #include "comparison.h"
 #include "journal/call_text.h"
 #include "journal/own_writes.h"
+#include "journal/runbook.h"
 
 struct key_comparison {
     struct state_comparison *c;
-    struct mem *mem; /* it is freed as a whole */
-    struct map puts; /* the own ones since the state before, by fact_hash */
-    struct map revoked;
+    struct mem *mem;    /* it is freed as a whole */
+    struct map puts;    /* the own ones since the state before, by fact_hash */
+    struct map revoked; /* the leases, by own writes */
+    struct map revoked_by_runbook;
     ARRAY(struct own_write) deletions;
     size_t new_keys; /* the index of the change that counts them, plus 1; 0: there is none */
 };
@@ -51,6 +53,17 @@ static void note_write(void *data, const struct own_write *write)
     }
 }
 
+static void note_revocations(struct key_comparison *k, const struct runbook_record *record)
+{
+    ARRAY_EACH (command, record->commands) {
+        ARRAY_EACH (change, command->changes) {
+            if (change->revoked_lease != 0) {
+                map_put(&k->revoked_by_runbook, (uint64_t)change->revoked_lease, k);
+            }
+        }
+    }
+}
+
 /* The age of a lease is not known, but it cannot be older than the run. */
 static bool may_have_ended(const struct key_comparison *k, const struct state_fact *old)
 {
@@ -60,8 +73,9 @@ static bool may_have_ended(const struct key_comparison *k, const struct state_fa
                                             sizeof(old->lease), state_lease_order) != NULL)) {
         return false;
     }
-    return old->lease_ttl_s <= after->time_ns / SEC_NS ||
-           map_get(&k->revoked, (uint64_t)old->lease) != NULL;
+    return map_get(&k->revoked, (uint64_t)old->lease) != NULL ||
+           (old->lease_ttl_s <= after->time_ns / SEC_NS &&
+            map_get(&k->revoked_by_runbook, (uint64_t)old->lease) == NULL);
 }
 
 /* `old` is NULL for a new key, and `value` for one that is gone. */
@@ -125,6 +139,11 @@ static void compare_key(struct key_comparison *k, const struct state_fact *old,
 {
     const bool has_common = count > 0 && facts[count - 1].member == STATE_CLUSTER;
     const char *common = has_common ? facts[count - 1].value : NULL;
+    if (old == NULL && has_common && common == NULL) {
+        add_change(k, &(struct state_fact){.name = facts->name, .value = "written by Quorate"},
+                   NULL, 0);
+        return;
+    }
     if (old == NULL) {
         if (common != NULL && !is_explained(k, facts->name, NULL, common)) {
             count_new_key(k, facts->name, common);
@@ -181,7 +200,9 @@ static void compare_all(struct key_comparison *k)
         if (old->topic == TOPIC_KEYS && old->member == STATE_CLUSTER) {
             pass_new_keys(k, &at, old->name);
             const size_t count = count_facts(after, at, old->name);
-            compare_key(k, old, count > 0 ? &after->facts.items[at] : NULL, count);
+            if (old->value != NULL) {
+                compare_key(k, old, count > 0 ? &after->facts.items[at] : NULL, count);
+            }
             at += count;
         }
     }
@@ -198,7 +219,9 @@ void difference_add_keys(struct state_comparison *c)
     struct key_comparison k = {.c = c, .mem = mem_pool_mem(pool)};
     map_init(&k.puts, k.mem);
     map_init(&k.revoked, k.mem);
+    map_init(&k.revoked_by_runbook, k.mem);
     own_writes_visit(c->journal, note_write, &k);
+    note_revocations(&k, c->journal->runbook);
     compare_all(&k);
     mem_pool_free(pool);
 }

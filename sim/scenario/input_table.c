@@ -222,7 +222,8 @@ static const struct run_input rows[] = {
      .help = "what a runbook has to make true of every member; nothing else may change. The "
              "names are version, add, remove, learner, voters, any flag of etcd, peer-urls, "
              "client-urls, certificates=renewed, backup=true or [HOST:]PATH, keys=PREFIX for keys "
-             "that may change, revision=any, and `none` alone. It replaces a scenario's `effect`"},
+             "that may change, revision=any, auth=any, and `none` alone. It replaces a scenario's "
+             "`effect`"},
     {.option = "--start-command",
      .placeholder = "COMMAND",
      .type = RUN_INPUT_POD_LINE,

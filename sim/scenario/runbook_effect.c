@@ -43,7 +43,7 @@ static const char *read_version(struct reading *r, const char *value)
 {
     const char *version = value + (*value == 'v');
     const size_t major = strspn(version, DIGITS);
-    if (major == 0 || version[major] != '.' || strspn(version + major + 1, DIGITS) == 0 ||
+    if (major == 0 || version[major] != '.' || strspn(version + major + 1, DIGITS "*") == 0 ||
         version[strspn(version, DIGITS ".-+*abcdefghijklmnopqrstuvwxyz")] != '\0') {
         return refuse(r, "a version of etcd, such as 3.5.30 or 3.5", value);
     }
@@ -189,6 +189,14 @@ static const char *read_revision(struct reading *r, const char *value)
     return strcmp(value, "any") != 0 ? refuse(r, "only `any`, which lets it go back", value) : NULL;
 }
 
+static const char *read_auth(struct reading *r, const char *value)
+{
+    r->effect->lets_auth_change = true;
+    return strcmp(value, "any") != 0
+               ? refuse(r, "only `any`, which lets users, roles and authentication change", value)
+               : NULL;
+}
+
 static const char *read_none(struct reading *r, const char *value)
 {
     r->effect->is_none = true;
@@ -271,7 +279,8 @@ static const struct effect_name {
              {"voters", read_voters},        {"peer-urls", read_urls},
              {"client-urls", read_urls},     {"certificates", read_certificate, true},
              {"backup", read_backup, true},  {"keys", read_key_prefix, true},
-             {"revision", read_revision},    {EFFECT_NO_CHANGE, read_none}};
+             {"revision", read_revision},    {"auth", read_auth},
+             {EFFECT_NO_CHANGE, read_none}};
 
 static const struct effect_name *find_name(struct slice name)
 {

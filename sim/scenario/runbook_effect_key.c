@@ -132,7 +132,8 @@ void runbook_effect_schema(struct json *j)
          "Each member has new ones: renewed, ca, or single kinds such as client and peer"},
         {"backup", NULL, "texts", "A fresh backup is left: true, PATH or HOST:PATH"},
         {"keys", NULL, "texts", "Keys with these prefixes may change"},
-        {"revision", NULL, "=any", "The revision may go back"}};
+        {"revision", NULL, "=any", "The revision may go back"},
+        {"auth", NULL, "=any", "Users, roles and authentication may change"}};
     ARRAY(struct key_rule) flags = {0};
     const struct etcd_setting *setting;
     for (size_t i = 0; (setting = etcd_setting_at(i)) != NULL; i++) {

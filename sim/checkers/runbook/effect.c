@@ -58,7 +58,9 @@ static const char *advice_to_name(const struct comparison *c, const struct findi
                    : "check the address, or give the machine to --spares";
     }
     if (additions_miss(c, f) != 0) {
-        return "no effect can name it, because the members end with different values";
+        return f->topic == TOPIC_VERSIONS
+                   ? "only if the members are meant to run different versions, name `version=3.*`"
+                   : "no effect can name it, because the members end with different values";
     }
     return text_printf(journal->mem, "only if it is meant, %s\n  %s",
                        c->effect->is_none ? "replace `none` by" : "add",
@@ -91,9 +93,13 @@ static void report(struct journal *journal, const struct comparison *c, const st
 static void add_gaps(const struct comparison *c, const char *when, struct text_list *reasons)
 {
     ARRAY_EACH (gap, c->gaps) {
-        const char *reason = text_printf(c->journal->mem, "%s%s", when, gap->why);
+        const bool is_of_auth =
+            gap->topic == TOPIC_SETTINGS && gap->name != NULL && strcmp(gap->name, STATE_AUTH) == 0;
+        const char *why = text_printf(c->journal->mem, "%s%s", gap->why,
+                                      is_of_auth ? " (if that is meant, name `auth=any`)" : "");
+        const char *reason = text_printf(c->journal->mem, "%s%s", when, why);
         if (reasons->count < GAPS_SHOWN && !text_is_among(reason, reasons->items, reasons->count) &&
-            !text_is_among(gap->why, reasons->items, reasons->count)) {
+            !text_is_among(why, reasons->items, reasons->count)) {
             text_list_add(reasons, reason, c->journal->mem);
         }
     }
@@ -118,6 +124,14 @@ static bool check_observed(struct journal *journal, const struct comparison *aft
     /* A reboot would only repeat the state of a cluster that the runbook has not touched. */
     if (!journal->runbook->states->rebooted.is_taken && journal->runbook->commands.count > 0) {
         text_list_add(&reasons, "another failure has prevented the check after a reboot",
+                      journal->mem);
+    }
+    const uint64_t unrebooted = members_not_rebooted(journal, after->effect);
+    if (unrebooted != 0) {
+        text_list_add(&reasons,
+                      text_printf(journal->mem,
+                                  "no unit has started %s, so it is not known what a reboot starts",
+                                  names_of(journal, unrebooted)),
                       journal->mem);
     }
     if (after->effect->backups.count > 0 && !journal->runbook->backups->is_surveyed) {

@@ -51,6 +51,8 @@ struct runbook_effect effect_of_run(const struct journal *journal);
 struct comparison effect_compare_named(const struct journal *journal,
                                        const struct runbook_effect *effect,
                                        const struct cluster_state *after);
+/* Returns the members that no unit has started, if the effect names what a start loads. */
+uint64_t members_not_rebooted(const struct journal *journal, const struct runbook_effect *e);
 uint64_t state_voters(const struct cluster_state *state);
 /* True if the value of a setting, or of URLs in the member list, is the one that is named. */
 bool setting_fits(const struct journal *journal, const struct cluster_state *state, size_t member,

@@ -22,6 +22,11 @@ static struct text_list first_texts(const struct journal *journal)
         text_list_add(&texts, text_for_members(journal, "remove", rebuilt), mem);
         text_list_add(&texts, text_for_members(journal, "add", rebuilt), mem);
     }
+    const struct state_gap *gap =
+        state_find_gap(&states->after, TOPIC_SETTINGS, STATE_AUTH, STATE_CLUSTER);
+    if (gap != NULL) {
+        text_list_add(&texts, "auth=any", mem);
+    }
     const char *place = backup_place_left(journal);
     if (place != NULL) {
         text_list_add(&texts, text_printf(mem, "backup=%s", place), mem);
@@ -81,6 +86,9 @@ static const char *obstacle_after_reboots(const struct journal *journal, struct 
         return journal->runbook->commands.count > 0 ? "not all members were rebooted" : NULL;
     }
     const struct runbook_effect effect = effect_of_texts(journal, texts);
+    if (members_not_rebooted(journal, &effect) != 0) {
+        return "not all members were rebooted";
+    }
     const struct difference difference = difference_of(journal, &states->before, &states->rebooted);
     const struct comparison c = compare(journal, &effect, &states->rebooted, &difference);
     if (c.findings.count > 0) {

@@ -211,7 +211,9 @@ bool setting_fits(const struct journal *journal, const struct cluster_state *sta
         named->is_of_member_list ? url_flags_of(named->name)->advertised : named->name;
     const char *wanted = state_normal_setting(mem, state, member, flag, named->value);
     const enum setting_kind kind = etcd_setting_find(flag)->kind;
-    if (value == NULL || strcmp(wanted, value) == 0 || setting_has_own_star(flag)) {
+    /* A wildcard does not fit a setting that is not set. */
+    if (value == NULL || *value == '\0' || strcmp(wanted, value) == 0 ||
+        setting_has_own_star(flag)) {
         return value != NULL && strcmp(wanted, value) == 0;
     }
     return kind == SETTING_LIST || kind == SETTING_URLS
@@ -231,11 +233,46 @@ static void check_setting(struct comparison *c, const struct effect_setting *nam
                           state_value(c->after, f.topic, f.fact, i))) {
             f.members |= bit(i);
         }
+        /* The runbook might as well have omitted its work. */
+        const struct state_fact *fact = state_find(c->after, f.topic, f.fact, i);
+        if (fact != NULL && fact->unadded != NULL) {
+            *PUSH(c->journal, c->gaps) = (struct state_gap){
+                f.topic, i, f.fact,
+                text_printf(c->journal->mem,
+                            "Quorate itself adds --%s=%s (to undo that, use --flag %s=%s)", f.fact,
+                            fact->value, f.fact, fact->unadded)};
+        }
     }
     add_other_value(c, f, named->value);
 }
 
 /* Certificates ----------------------------------------------------------------------------------*/
+
+/* Returns the members that have this certificate; with NULL, any of the kind. */
+static uint64_t holders(const struct cluster_state *state, const char *kind, const char *wanted)
+{
+    uint64_t members = 0;
+    for (uint64_t rest = state->members; rest != 0; rest &= rest - 1) {
+        const char *value = state_value(state, TOPIC_CERTIFICATES, kind, first_member(rest));
+        members |=
+            value != NULL && (wanted == NULL || strcmp(value, wanted) == 0) ? rest & -rest : 0;
+    }
+    return members;
+}
+
+/* Returns the members that need a certificate of this kind. If one has it, all need it, unless they
+ * have differed in that before. */
+static uint64_t in_need(const struct comparison *c, enum certificate_kind kind)
+{
+    const uint64_t before = holders(c->before, certificate_kind_names[kind], NULL);
+    if ((c->effect->certificates & 1U << kind) != 0) {
+        return UINT64_MAX;
+    }
+    if (before != 0) {
+        return before | ~c->before->members;
+    }
+    return holders(c->after, certificate_kind_names[kind], NULL) != 0 ? UINT64_MAX : 0;
+}
 
 /* Returns true if a member has, or has had, a certificate of this kind. */
 static bool check_certificate(struct comparison *c, enum certificate_kind kind)
@@ -243,7 +280,7 @@ static bool check_certificate(struct comparison *c, enum certificate_kind kind)
     const struct journal *journal = c->journal;
     struct finding f = {
         .topic = TOPIC_CERTIFICATES, .name = "certificates", .fact = certificate_kind_names[kind]};
-    const bool is_needed = (c->effect->certificates & 1U << kind) != 0;
+    const uint64_t needing = in_need(c, kind);
     bool is_in_use = false;
     for (uint64_t rest = c->after->members; rest != 0; rest &= rest - 1) {
         const size_t i = first_member(rest);
@@ -252,8 +289,8 @@ static bool check_certificate(struct comparison *c, enum certificate_kind kind)
         const bool is_unknown = is_hidden(c, c->after, f.topic, f.fact, i) ||
                                 is_hidden(c, c->before, f.topic, f.fact, i);
         is_in_use |= is_unknown || before != NULL || after != NULL;
-        const bool is_old = after != NULL ? before != NULL && strcmp(before, after) == 0
-                                          : before != NULL || is_needed;
+        const bool is_old =
+            after != NULL ? holders(c->before, f.fact, after) != 0 : (needing & bit(i)) != 0;
         f.members |= !is_unknown && is_old ? bit(i) : 0;
     }
     if (f.members != 0) {
@@ -280,6 +317,17 @@ static void check_certificates(struct comparison *c)
             .fact = certificate_kind_names[CERTIFICATE_CLIENT],
             .what = "no member has such a certificate, before or after the runbook"};
     }
+}
+
+uint64_t members_not_rebooted(const struct journal *journal, const struct runbook_effect *e)
+{
+    const bool needs_start = e->version != NULL || e->settings.count > 0 ||
+                             (e->certificates | e->certificates_in_use) != 0;
+    uint64_t members = 0;
+    ARRAY_EACH (reboot, journal->runbook->trial.reboots) {
+        members |= needs_start && reboot->result == REBOOT_NO_UNIT ? bit(reboot->member) : 0;
+    }
+    return members;
 }
 
 struct comparison effect_compare_named(const struct journal *journal,

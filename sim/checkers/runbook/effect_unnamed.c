@@ -189,7 +189,9 @@ static bool is_named(const struct runbook_effect *e, enum state_topic topic, con
     switch (topic) {
     case TOPIC_VERSIONS: return e->version != NULL;
     case TOPIC_MEMBERS:
-    case TOPIC_SETTINGS: return name != NULL && effect_names_setting(e, name);
+    case TOPIC_SETTINGS:
+        return name != NULL && (effect_names_setting(e, name) ||
+                                (e->lets_auth_change && strcmp(name, STATE_AUTH) == 0));
     case TOPIC_CERTIFICATES: return name != NULL && names_certificate(e, kind_named(name));
     case TOPIC_KEYS:
         ARRAY_EACH (prefix, e->key_prefixes) {
@@ -203,10 +205,26 @@ static bool is_named(const struct runbook_effect *e, enum state_topic topic, con
     }
 }
 
+/* True if the members of before are known to have run only other versions. */
+static bool is_new_version(const struct cluster_state *before, const char *version)
+{
+    bool is_new = version != NULL && before->members != 0;
+    for (uint64_t rest = before->members; rest != 0 && is_new; rest &= rest - 1) {
+        const char *old = state_value(before, TOPIC_VERSIONS, "version", first_member(rest));
+        is_new = old != NULL && strcmp(old, version) != 0;
+    }
+    return is_new;
+}
+
 /* Returns the members on which the change is neither named, nor a consequence. */
 static uint64_t unexplained(const struct comparison *c, const struct state_change *change)
 {
     const struct runbook_effect *e = c->effect;
+    /* That a member joins does not explain why it brings another version into the cluster. */
+    if (change->topic == TOPIC_VERSIONS && e->version == NULL &&
+        is_new_version(c->before, change->after)) {
+        return change->members;
+    }
     if (change->side_effect != SIDE_NONE || is_named(e, change->topic, change->name) ||
         (change->topic == TOPIC_MEMBERS && url_flags_of(change->name) == NULL) ||
         (change->topic == TOPIC_SETTINGS && is_path_of_named_certificate(e, change->name)) ||
@@ -220,6 +238,21 @@ static uint64_t unexplained(const struct comparison *c, const struct state_chang
         members &= urls_follow_effect(c, change, first_member(rest)) ? ~(rest & -rest) : UINT64_MAX;
     }
     return members;
+}
+
+static const char *change_in_words(const struct journal *journal, const struct state_change *change,
+                                   uint64_t members)
+{
+    const char *after = value_in_words(journal, change->after);
+    if (change->side_effect == SIDE_OF_MEMBERSHIP) {
+        return text_printf(journal->mem, "%s is %s on %s, which no member had before", change->name,
+                           after, names_of(journal, members));
+    }
+    return text_printf(
+        journal->mem,
+        change->topic == TOPIC_CERTIFICATES ? "the %s certificate has changed from %s to %s on %s"
+                                            : "%s has changed from %s to %s on %s",
+        change->name, value_in_words(journal, change->before), after, names_of(journal, members));
 }
 
 /* Adds one finding for the changes of one fact, which are adjacent. Returns the next change. */
@@ -239,12 +272,7 @@ compare_fact(struct comparison *c, const struct state_change *first, const struc
         const uint64_t members = unexplained(c, change);
         if (members != 0 && f.members == 0) {
             shown = members;
-            f.what =
-                text_printf(journal->mem,
-                            is_certificate ? "the %s certificate has changed from %s to %s on %s"
-                                           : "%s has changed from %s to %s on %s",
-                            f.fact, value_in_words(journal, change->before),
-                            value_in_words(journal, change->after), names_of(journal, members));
+            f.what = change_in_words(journal, change, members);
         }
         f.members |= members;
     }
@@ -364,8 +392,8 @@ void effect_compare_unnamed(struct comparison *c, const struct difference *diffe
             *PUSH(c->journal, c->gaps) = *gap;
         }
     }
-    /* The members of a first cluster need no name. */
-    if (c->before->members != 0 && knows_members) {
+    /* The members of a first cluster need no name, unless the effect lists its voters. */
+    if ((c->before->members != 0 || c->effect->added != 0) && knows_members) {
         compare_members(c, difference);
     }
     compare_strays(c, difference);

@@ -12,11 +12,15 @@
 #include "database_records.h"
 #include "journal/call_text.h"
 #include "journal/own_writes.h"
+#include "journal/runbook.h"
 #include "state_reading.h"
 
 struct table_key {
     struct slice key;
     bool is_traffic; /* `probe` or `load` writes it */
+    bool was_there;  /* one of them has put it before the runbook */
+    bool may_go;     /* an own write deletes it, or gives it a lease */
+    bool is_stored;  /* in the last database that has a record of it */
     int64_t lease;
     int64_t lease_ttl_s;
     revision_t revision;  /* of the last own write that was applied to it */
@@ -32,6 +36,7 @@ struct key_table {
     struct map ttls;      /* by the ID of the lease */
     struct map revisions; /* that own writes have made */
     size_t open_writes;   /* own ones that may have made a revision just now */
+    bool deletes_ranges;  /* an own write does */
     size_t places;        /* the number of members that are read */
     size_t place;         /* of the present one */
 };
@@ -96,8 +101,15 @@ static void add_facts_of(struct key_table *t, const struct table_key *key, uint6
 static void note_own_write(void *data, const struct own_write *write)
 {
     struct key_table *t = data;
-    if (write->kind == OWN_PUT && own_write_is_traffic(write)) {
-        table_get(t, write->key)->is_traffic = true;
+    const struct cluster_state *before = &t->r->journal->runbook->states->before;
+    if (write->kind == OWN_PUT || write->kind == OWN_DELETE) {
+        struct table_key *key = table_get(t, write->key);
+        const bool is_traffic = write->kind == OWN_PUT && own_write_is_traffic(write);
+        key->is_traffic |= is_traffic;
+        key->was_there |= is_traffic && write->revision != 0 && before->is_taken &&
+                          write->call->end_ns <= before->keys_ns;
+        key->may_go |= write->kind == OWN_DELETE || write->lease != 0;
+        t->deletes_ranges |= write->range_end.len > 0;
     }
     if (write->kind == OWN_GRANT) {
         return; /* it makes no revision */
@@ -115,6 +127,7 @@ static void take_record(struct database_visitor *visitor, const Mvccpb__KeyValue
     struct key_table *t = container_of(visitor, struct key_table, visitor);
     struct table_key *key = table_get(t, pb_slice(kv->key));
     (void)revision;
+    key->is_stored = !is_deletion;
     if (!key->is_traffic) {
         mem_free(t->mem, (void *)(uintptr_t)key->values[t->place]);
         key->values[t->place] = is_deletion ? NULL : state_value_text(t->mem, pb_slice(kv->value));
@@ -157,6 +170,13 @@ static const char *read_database(struct key_table *t, const struct member *m, st
     return lacks_writes(t, m, t->r->state->keys_revision) ? "lacks its newest writes" : NULL;
 }
 
+/* A restored or forced cluster may lack the newest writes, which other rules report. */
+static bool is_lost_traffic(const struct key_table *t, const struct table_key *key)
+{
+    return key->was_there && !key->is_stored && !key->may_go && !t->deletes_ranges &&
+           t->r->state->keys_of != 0 && t->r->state->epoch == 0;
+}
+
 bool reading_add_keys(struct state_reading *r, uint64_t members)
 {
     struct cluster_state *state = r->state;
@@ -184,6 +204,10 @@ bool reading_add_keys(struct state_reading *r, uint64_t members)
     }
     ARRAY_EACH (key, t.keys) {
         add_facts_of(&t, *key, state->keys_of);
+        if (is_lost_traffic(&t, *key)) {
+            reading_add_fact(r, TOPIC_KEYS, STATE_CLUSTER, state_key_text(r->mem, (*key)->key),
+                             NULL);
+        }
     }
     if (state->leases.count > 0) {
         qsort(state->leases.items, state->leases.count, sizeof(int64_t), state_lease_order);

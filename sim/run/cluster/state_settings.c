@@ -260,6 +260,9 @@ static const char *value_in_force(const struct settings_reading *s,
 static const char *unadded(const struct settings_reading *s, const struct added_flags *added,
                            const char *name, const char *value)
 {
+    if (flag_value_or(&s->m->spec->flags, name, NULL) != NULL) {
+        return NULL; /* the scenario has given it to this member */
+    }
     for (enum added_flag flag = 0; flag < ADDED_FLAGS; flag++) {
         const struct added_flag_row *row = &added_flag_rows[flag];
         if (*added->defaults[flag] != '\0' && strcmp(row->name, name) == 0 &&
@@ -287,7 +290,7 @@ static void add_facts(struct settings_reading *s)
         const char *value = value_in_force(s, setting, fallback);
         struct state_fact *fact = reading_add_fact(s->r, TOPIC_SETTINGS, s->m->index, name, value);
         fact->is_default = strcmp(value, fallback) == 0;
-        fact->unadded = unadded(s, &added, name, value);
+        fact->unadded = fact->is_default ? NULL : unadded(s, &added, name, value);
     }
     /* A later etcd has flags that the table lacks. */
     ARRAY_EACH (flag, s->given) {

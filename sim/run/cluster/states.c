@@ -262,6 +262,24 @@ static void find_beginning(struct state_reading *r)
     }
 }
 
+/* Users and roles are not read, which matters once the runbook has sent a request about them. */
+static void note_auth_change(struct state_reading *r)
+{
+    const struct runbook_record *record = r->journal->runbook;
+    for (size_t i = 0; i < record->commands.count && record->states->before.members != 0; i++) {
+        ARRAY_EACH (change, record->commands.items[i].changes) {
+            if (change->is_of_auth) {
+                reading_add_gap(r, TOPIC_SETTINGS, STATE_CLUSTER, STATE_AUTH,
+                                text_printf(r->mem,
+                                            "command %zu %s, and Quorate does not compare users "
+                                            "and roles",
+                                            i + 1, change->what));
+                return;
+            }
+        }
+    }
+}
+
 bool cluster_read_state_after(struct cluster *cluster, const struct machine *of_operator,
                               uint64_t serving, struct cluster_state *state)
 {
@@ -270,6 +288,7 @@ bool cluster_read_state_after(struct cluster *cluster, const struct machine *of_
     const uint64_t readable = read_members(&r, serving);
     const bool is_fresh = readable == 0 || reading_add_keys(&r, readable);
     find_beginning(&r);
+    note_auth_change(&r);
     reading_add_backups(&r, of_operator);
     state->is_taken = true;
     reading_end(&r, pool);

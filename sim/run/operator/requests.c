@@ -14,21 +14,21 @@
 static const struct {
     enum call_method method;
     const char *what;
-} writers[] = {{METHOD_PUT, "writes a key"},
-               {METHOD_DELETE_RANGE, "deletes keys"},
-               {METHOD_COMPACT, "compacts the history"},
-               {METHOD_LEASE_REVOKE, "revokes a lease"},
-               {METHOD_AUTH_ENABLE, "enables authentication"},
-               {METHOD_AUTH_DISABLE, "disables authentication"},
-               {METHOD_USER_ADD, "adds a user"},
-               {METHOD_USER_DELETE, "deletes a user"},
-               {METHOD_USER_CHANGE_PASSWORD, "changes a password"},
-               {METHOD_USER_GRANT_ROLE, "grants a role"},
-               {METHOD_USER_REVOKE_ROLE, "revokes a role"},
-               {METHOD_ROLE_ADD, "adds a role"},
-               {METHOD_ROLE_DELETE, "deletes a role"},
-               {METHOD_ROLE_GRANT_PERMISSION, "grants a permission"},
-               {METHOD_ROLE_REVOKE_PERMISSION, "revokes a permission"}};
+    bool is_of_auth;
+} writers[] = {{METHOD_PUT, "writes a key", false},
+               {METHOD_DELETE_RANGE, "deletes keys", false},
+               {METHOD_COMPACT, "compacts the history", false},
+               {METHOD_AUTH_ENABLE, "enables authentication", true},
+               {METHOD_AUTH_DISABLE, "disables authentication", true},
+               {METHOD_USER_ADD, "adds a user", true},
+               {METHOD_USER_DELETE, "deletes a user", true},
+               {METHOD_USER_CHANGE_PASSWORD, "changes a password", true},
+               {METHOD_USER_GRANT_ROLE, "grants a role", true},
+               {METHOD_USER_REVOKE_ROLE, "revokes a role", true},
+               {METHOD_ROLE_ADD, "adds a role", true},
+               {METHOD_ROLE_DELETE, "deletes a role", true},
+               {METHOD_ROLE_GRANT_PERMISSION, "grants a permission", true},
+               {METHOD_ROLE_REVOKE_PERMISSION, "revokes a permission", true}};
 
 static bool has_url_of(struct slice text, const char *host, struct mem *mem)
 {
@@ -127,6 +127,9 @@ static void read_message(struct timeline *t, const struct client_event *event, c
     } else if (method == &client_move_leader) {
         describe_by_id(t, change, CHANGE_MOVE_LEADER,
                        ((const Etcdserverpb__MoveLeaderRequest *)request)->targetid);
+    } else if (method == call_methods[METHOD_LEASE_REVOKE]) {
+        change->what = "revokes a lease";
+        change->revoked_lease = ((const Etcdserverpb__LeaseRevokeRequest *)request)->id;
     } else if (method == &client_alarm) {
         const Etcdserverpb__AlarmRequest *alarm = request;
         const bool reads = alarm->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__GET;
@@ -149,6 +152,7 @@ bool request_change(struct timeline *t, const struct watched_connection *c,
     for (size_t i = 0; i < COUNT(writers); i++) {
         if (event->method == call_methods[writers[i].method]) {
             change->what = writers[i].what;
+            change->is_of_auth = writers[i].is_of_auth;
             return true;
         }
     }

@@ -2,6 +2,7 @@
 #include "scenario/cases.h"
 #include "base/text.h"
 #include "impl.h"
+#include "journal/cluster_state.h"
 #include "journal/runbook.h"
 #include "output/listed_origin.h"
 #include "runner/moments.h"
@@ -166,6 +167,13 @@ static bool is_whole(enum verdict verdict)
            verdict == VERDICT_UNSAFE;
 }
 
+/* An effect says which members may change, but it need not name those of a first cluster. */
+static bool effect_fixes_voters(const struct journal *journal)
+{
+    const struct text_list texts = runbook_effect_texts(journal->s, &journal->options.apps);
+    return texts.count > 0 && journal->runbook->states->before.members != 0;
+}
+
 static void add_first_case(struct runbook_table *table, const struct run *run)
 {
     const struct figures figures = run_figures(run, 0, INT64_MAX);
@@ -187,7 +195,8 @@ static void add_first_case(struct runbook_table *table, const struct run *run)
                                             .outcome = &outcome,
                                             .description = buf_slice(&description)});
     table->is_backup = run_journal(run)->runbook->is_backup;
-    table->voters = first->exit_code == 0 ? run_journal(run)->survey.config.voter_count : 0;
+    const bool needs_voters = first->exit_code == 0 && !effect_fixes_voters(run_journal(run));
+    table->voters = needs_voters ? run_journal(run)->survey.config.voter_count : 0;
 }
 
 struct runbook_table *table_new(struct mem *mem, const struct table_options *options,
@@ -237,10 +246,7 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
     struct scenario base = *s;
     struct buf steps = {.mem = table->mem};
     base.runbook_effect = runbook_effect_texts(s, table->options.apps);
-    /* An effect says by itself which members may change. */
-    if (s->runbook_voters == 0 && base.runbook_effect.count == 0) {
-        base.runbook_voters = table->voters;
-    }
+    base.runbook_voters = s->runbook_voters != 0 ? s->runbook_voters : table->voters;
     base.runbook_backup |= table->is_backup;
     ARRAY_EACH (c, table->cases) {
         if (c->column != FAULT_COLUMNS) {

@@ -72,6 +72,30 @@ class Settings(Case):
         self.assertEqual(case["fingerprint"], "runbook/observed")
 
 
+class Unobserved(Case):
+    def assert_undecided(self, script, words, text):
+        case = self.once(script, *words, code=UNDECIDED)
+        self.assertEqual(case["fingerprint"], "runbook/observed")
+        self.assertIn(text, " ".join(case["reason"].split()))
+
+    def test_a_flag_that_quorate_adds_is_not_the_work_of_the_runbook(self):
+        words = *ALONE, "--effect=pre-vote=true"
+        if version_of(ETCD).startswith("3.4"):
+            self.assert_undecided(on("n1", setting("PREVOTE=true"), RESTART), words, "--flag pre-vote=false")
+        self.assert_unmet(on("n1", setting("PREVOTE=true"), RESTART), (*words, "--flag=pre-vote=false"), "pre-vote")
+
+    def test_a_change_of_users_has_to_be_named(self):
+        script = "etcdctl user add app:secret"
+        self.assert_undecided(script, (*ALONE, "--effect=none"), "command 1 adds a user")
+        self.assertEqual(self.json_table(script, "--faults=none", *ALONE)["suggested_effect"]["options"], "--effect auth=any")
+        self.assert_passes(script, *ALONE, "--effect=auth=any")
+
+    def test_a_setting_of_a_process_without_a_unit_may_not_outlast_a_reboot(self):
+        script = on("n1", "systemctl stop etcd", "set -a", ". /etc/default/etcd", "ETCD_DATA_DIR=/var/lib/etcd/default",
+                    "nohup etcd --quota-backend-bytes=4000000000 >/dev/null 2>&1 & sleep 3")
+        self.assert_undecided(script, (*ALONE, QUOTA), "no unit has started n1")
+
+
 class Travels(Case):
     # After an interrupt, it finds its setting and skips the restart.
     SKIPS = f"ssh n1 grep QUOTA /etc/default/etcd && exit\n{on('n1', RAISE)}{on('n1', RESTART)}"
@@ -131,6 +155,9 @@ class Causes(Case):
         self.assert_unmet(script, (*ALONE, "--effect=listen-metrics-urls=http://*:2381"), "listen-metrics-urls")
         self.assert_passes(script, *ALONE, "--effect=listen-metrics-urls=http://*:9999,http://*:2381")
 
+    def test_a_wildcard_needs_a_value(self):
+        self.assert_unmet(on("n1", RESTART), (*ALONE, "--effect=listen-metrics-urls=*"), "listen-metrics-urls", "is empty on n1")
+
     def test_a_peer_url_needs_an_update_of_the_member_list(self):
         edit = "sed -i /PEER_URLS/s/2380/2390/ /etc/default/etcd"
         move = on("n1", edit, RESTART)
@@ -163,6 +190,25 @@ class Members(Case):
         self.assert_unmet(LEARN, ("--members=1", "--effect=add=n2"), "add", "n2 is a learner instead of a voter")
         self.assert_passes(LEARN, *SPARE, "--effect=learner=n2")
         self.assert_unmet(LEARN, (*SPARE, "--effect=voters=1"), "learner", "n2 has become a learner")
+
+    def test_a_new_member_brings_no_new_version(self):
+        old = version_of(ETCD)
+        new = old[:-2] + "99"
+        self.write("new", ETCD.read_bytes().replace(old.encode(), new.encode()), 0o755)
+        script = f"scp new n2:; ssh n2 install new /usr/bin/etcd\n{LEARN}"
+        self.assert_unmet(script, (*SPARE, "--effect=learner=n2"), "version", f"is {new} on n2", "version=3.*")
+        self.once(script, *SPARE, "--effect=learner=n2,version=3.*")
+
+    def test_a_first_cluster_keeps_its_size_under_faults(self):
+        script = """for n in $(seq 1 $(ssh n1 'test -e began && echo 1 || echo 2')); do
+            ssh n1 touch began; list=$list,n$n=http://10.0.0.$n:2380; names="$names n$n"; done
+            for n in $names; do ssh $n "echo ETCD_INITIAL_CLUSTER=${list#,} >>/etc/default/etcd; systemctl enable etcd
+                systemctl start --no-block etcd"; done; sleep 5"""
+        words = "--from=empty", "--members=2", "--provisioned"
+        table = self.json_table(script, *words, "--effect=max-wals=5", "--faults=interrupt", code=UNMET)
+        self.assertEqual(table["cases"][0]["result"], "ok")
+        self.assertIn("1 voter instead of 2", " ".join(table["cases"][1]["reason"].split()))
+        self.assert_unmet(script, (*words, "--effect=add=n1"), "add", "n2 has become a voter")
 
     def test_a_machine_that_is_to_join_has_its_usual_address(self):
         self.assert_unmet("ssh 10.0.0.3 'test $(hostname) = n3'", ("--members=1", "--effect=add=n3"), "add", "n3 is no member")
@@ -202,10 +248,20 @@ class Certificates(Case):
         self.assert_unmet(script.replace("/CLIENT_URLS/s/http:/https:/g", "-e /CLIENT_URLS/s/http:/https:/g -e s/127.0.0.1:2379/127.0.0.1:9/"),
                           words, "listen-client-urls")
 
+    def test_a_first_certificate_has_to_reach_each_member(self):
+        script = on("n1", setting("AUTO_TLS=true"), setting("LISTEN_CLIENT_URLS=http://0.0.0.0:2379,https://0.0.0.0:2389"), RESTART)
+        self.assert_unmet(script, ("--effect=certificates=renewed",), "certificates", "none on n2, n3")
+
+    def test_etcd_renews_its_own_certificate_only_without_the_old_one(self):
+        file = str(self.write_scenario("members: 1\ntls: members\nconfiguration: [peer-auto-tls]\nrunbook: true"))
+        words = file, ALONE[1], "--effect=certificates=renewed"
+        self.assert_unmet(on("n1", RESTART), words, "certificates", "the peer certificate")
+        self.assert_passes(on("n1", "rm -r /var/lib/etcd/default/fixtures", RESTART), *words)
+
     def test_a_new_ca_has_to_be_named(self):
         script = f"{OPENSSL}new_ca ca; issue ca {ALL_ADDRESSES}; scp ca/ca.pem cert.pem key.pem n1:/etc/tls/; ssh n1 {RESTART}"
         self.assert_unmet(script, (*ALONE, "--tls", "--effect=certificates=renewed"), "certificates", "certificates=ca")
-        self.assert_passes(script, *ALONE, "--tls", "--effect=certificates=renewed,ca")
+        self.once(script, *ALONE, "--tls", "--effect=certificates=renewed,ca")
 
 
 class Data(Case):

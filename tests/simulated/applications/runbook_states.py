@@ -84,6 +84,9 @@ class Keys(Case):
 
     def test_a_scenario_gets_them_unless_it_may_count_on_its_own(self):
         for runbook, step, has in (("true", "ctl: put a 1", True), ("true", "ctl: compact 1", False),
+                                   ("true", "ctl: put --ignore-value schema-version, expect: {error: not found}", False),
+                                   ("true", "when: commit(n1) > 1, within: 1s", False),
+                                   ("true\nexpect: [{at: end, keys: {/config/replicas: }}]", "ctl: put a 1", False),
                                    ("{first-keys: false}", "ctl: put a 1", False)):
             file = self.write_scenario(f"members: 1\nrunbook: {runbook}", step, "runbook: begin")
             self.assertEqual(bool(self.changes("etcdctl del schema-version", file)), has)
@@ -95,14 +98,22 @@ class Keys(Case):
 
     def test_a_lease_may_expire_but_not_be_revoked(self):
         steps = [f"calls: [{{LeaseGrant: {{ID: {ttl}, TTL: {ttl}}}}}, {{Put: {{key: k{ttl}, value: v, lease: {ttl}}}}}]"
-                 for ttl in (3, 4096)]
+                 for ttl in (3, 4, 4096)]
         file = self.write_scenario("members: 1\nrunbook: true", *steps, "runbook: begin")
-        self.assertEqual(self.changes("etcdctl lease revoke 1000", file), {"k4096": ("v", None)})
+        self.assertEqual(self.changes("etcdctl lease revoke 4; etcdctl lease revoke 1000", file),
+                         {"k4": ("v", None), "k4096": ("v", None)})
 
-    def test_authentication_hides_nothing(self):
+    def test_the_keys_of_a_load_may_be_overwritten_but_not_lost(self):
+        file = self.write_scenario("members: 1\nrunbook: {first-keys: false}\nload: {rate: 20/s, until: 1s}", "at: 2s, runbook: begin")
+        self.assertEqual(self.changes("etcdctl put a 1", file), {})
+        self.assertEqual(set(self.changes("etcdctl del --prefix ''", file).values()), {("written by Quorate", None)})
+
+    def test_authentication_hides_no_key(self):
         script = "etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable\n" \
                  "etcdctl --user root:secret del schema-version"
-        self.assertEqual(self.changes(script, *ALONE), {"schema-version": ("42", None)})
+        difference = self.once(script, *ALONE)["difference"]
+        self.assertEqual([change["name"] for change in difference["changes"]], ["schema-version"])
+        self.assertEqual([gap["name"] for gap in difference["not_read"]], ["auth"])
 
 
 class Damage(Case):

@@ -21,7 +21,9 @@ enum state_topic {
     /* "client", "peer", "peer-client", "client-ca", "peer-ca":
      * "serial 1A2B, expires 2027-01-01, SHA-256 5e884898" */
     TOPIC_CERTIFICATES,
-    TOPIC_KEYS,     /* the key and its value, both printable; none of `probe` or `load` */
+    /* The key and its value, both printable. One of `probe` or `load` has a fact only if it has
+     * existed before and is gone; its value is then NULL. */
+    TOPIC_KEYS,
     TOPIC_REVISION, /* "revision": "17" */
     TOPIC_BACKUPS,  /* the path of a usable one: "revision 17, 5 keys" */
     STATE_TOPICS
@@ -30,6 +32,8 @@ enum state_topic {
 /* In place of a member: the whole cluster, or for a backup the operator's machine. */
 #define STATE_CLUSTER SIZE_MAX
 #define POD_ADDRESS   "POD_IP"
+/* The name of the gap among the settings that stands for users, roles and authentication. */
+#define STATE_AUTH "auth"
 
 struct state_fact {
     enum state_topic topic;

@@ -36,6 +36,8 @@ struct runbook_change {
     const char *what;  /* such as "adds n2 as a voter" */
     const char *path;  /* of CHANGE_FILE; else NULL */
     bool is_removal;   /* of that file */
+    bool is_of_auth;   /* a request that changes users, roles, or whether authentication is on */
+    int64_t revoked_lease; /* 0: none */
 };
 
 /* A task or handler of Ansible, as it runs for one host of the inventory. */

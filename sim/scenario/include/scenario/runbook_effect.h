@@ -56,6 +56,7 @@ struct runbook_effect {
     ARRAY(struct backup_place) backups;
     ARRAY(const char *) key_prefixes;
     bool lets_revision_go_back;
+    bool lets_auth_change;
 };
 
 /* Reads the texts. With `s` NULL, it does not look up the names of members. Returns NULL, or a

@@ -68,6 +68,19 @@ static void test_a_key_that_only_one_member_lacks_is_a_change_of_that_member(voi
     assert_int_equal(difference_of(journal, &after, &after).changes.count, 0);
 }
 
+static void test_a_member_that_has_lacked_a_key_has_not_lost_it_again(void **state)
+{
+    (void)state;
+    add(&before, TOPIC_KEYS, STATE_CLUSTER, "a", "1");
+    add(&before, TOPIC_KEYS, 1, "a", NULL);
+    add(&before, TOPIC_KEYS, STATE_CLUSTER, "of-load", NULL);
+    add(&after, TOPIC_KEYS, STATE_CLUSTER, "a", "1");
+    add(&after, TOPIC_KEYS, 1, "a", NULL);
+    add(&after, TOPIC_KEYS, 2, "a", NULL);
+    add(&after, TOPIC_KEYS, STATE_CLUSTER, "of-load", "1");
+    assert_int_equal(compare(1).changes.items[0].members, bit(2));
+}
+
 static void test_a_key_may_go_only_with_a_lease_that_can_have_expired(void **state)
 {
     static const struct {
@@ -147,6 +160,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_a_key_that_only_one_member_lacks_is_a_change_of_that_member),
+        TEST(test_a_member_that_has_lacked_a_key_has_not_lost_it_again),
         TEST(test_a_key_may_go_only_with_a_lease_that_can_have_expired),
         TEST(test_a_gap_hides_only_its_member),
         TEST(test_another_default_is_a_side_effect_only_of_another_version),

@@ -73,9 +73,6 @@ enum image_shell etcd_image_shell(const char *tag, bool is_release)
                    ? SHELL_OF_MACHINE
                    : look_up(builds_of_kubernetes, COUNT(builds_of_kubernetes), version);
     }
-    if (strcmp(tag, "latest") == 0) {
-        return SHELL_OF_MACHINE; /* it stopped at 3.3 */
-    }
     const enum image_shell shell = look_up(releases, COUNT(releases), version);
     return shell == SHELL_NONE && text_has_any(tag, "alpha|beta|rc") ? SHELL_UNKNOWN : shell;
 }

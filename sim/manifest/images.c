@@ -30,6 +30,7 @@ struct image {
     const char *reference; /* without its digest */
     enum image_kind kind;
     enum image_shell shell;
+    bool is_shell_assumed;         /* nothing is known of its tag, so it may have none */
     const char *lacks;             /* programs, separated by blanks */
     bool is_plain;                 /* it is known to have no ENTRYPOINT */
     bool has_root;                 /* it is known to run as root */
@@ -54,9 +55,19 @@ static enum image_shell shell_of(const char *path, const char *tag, enum image_k
     return text_has_any(path, "/bash$") ? SHELL_BUSYBOX_AND_BASH : SHELL_OF_MACHINE;
 }
 
+/* A release beyond the checked ones is not taken to have a shell, because those before it have
+ * none. Any other unknown tag is taken to have the shell of the earlier images. */
+static void assume_shell(struct image *image)
+{
+    if (image->shell == SHELL_UNKNOWN && (image->kind != IMAGE_RELEASE || image->version == 0)) {
+        image->is_shell_assumed = true;
+        image->shell = image->version != 0 ? SHELL_BASH_AS_SH : SHELL_OF_MACHINE;
+    }
+}
+
 static const char *lacks_of(const char *path, const struct image *image)
 {
-    if (image->shell == SHELL_LEFT_OUT || image->shell == SHELL_UNKNOWN) {
+    if (image->shell == SHELL_LEFT_OUT) {
         return "";
     }
     if (text_has_any(path, "/busybox$")) {
@@ -95,7 +106,7 @@ static struct image image_of(struct reading *r, const struct tree *t)
     } else if (text_has_any(path, KUBERNETES_IMAGES "|" RELEASE_IMAGES)) {
         const bool is_release = text_has_any(path, RELEASE_IMAGES) || etcd_image_is_copy(tag);
         image.kind = is_release ? IMAGE_RELEASE : IMAGE_ETCD;
-        image.is_plain = strcmp(tag, "v3.0.2") != 0;
+        image.is_plain = strcmp(tag, "v3.0.2") != 0; /* the only release with an ENTRYPOINT */
         image.has_root = true;
     } else if (text_has_any(path, SYSTEM_IMAGES "|/bash$|/os-shell$|/bitnami-shell$")) {
         image.kind = IMAGE_TOOLS;
@@ -105,6 +116,7 @@ static struct image image_of(struct reading *r, const struct tree *t)
     image.version = strstr(name, "etcd") != NULL ? etcd_version_of(tag) : 0;
     image.shell = reading_leaves_out(r, "Image", container) ? SHELL_LEFT_OUT
                                                             : shell_of(path, tag, image.kind);
+    assume_shell(&image);
     image.lacks = lacks_of(path, &image);
     image.given = app_commands_image(apps, slice_str(container));
     if (image.given == NULL && strcmp(full, field_required(r, r->container, "image")) == 0) {
@@ -188,8 +200,7 @@ static unsigned occasions_of_command(const struct image *image, const struct man
         return when_run;
     }
     if (image->kind != IMAGE_OTHER) {
-        /* The kind of its shell depends on the version. */
-        return image->kind == IMAGE_RELEASE && image->version == 0 ? MANIFEST_ON_FAILURE : 0;
+        return image->is_shell_assumed ? MANIFEST_ON_FAILURE : 0;
     }
     const bool is_common =
         words_include("sh bash ash dash env sleep true test cat cp mkdir chown chmod rm curl",
@@ -276,6 +287,12 @@ void images_resolve(struct reading *r, const struct tree *t, struct manifest_con
         }
         if (runs_tools(c)) {
             reading_warn(r, "without --image, the container %s runs this machine's tools", c->name);
+        }
+        if (runs_tools(c) && image.is_shell_assumed) {
+            reading_warn(r,
+                         "a pass assumes that the image of the container %s has a shell, which "
+                         "newer images of etcd lack; its tag does not tell, so pass --image %s=DIR",
+                         c->name, c->name);
         }
         shells_provide(r, t, image.shell, c);
     }

@@ -50,6 +50,12 @@ exec etcd --config-file /etc/conf/etcd.yaml"""
         self.check(IDLE, manifest(main, volumes=volumes, securityContext={"fsGroup": 7, "runAsUser": 5}),
                    "has data/lost+found 0:7 2770 own/lost+found 0:7 2770.", options=options)
 
+    def test_a_claim_that_replaces_a_lost_one_has_lost_and_found(self):
+        main = container(f"echo has $(ls /var/run/etcd).; rmdir /var/run/etcd/l*; exec {ETCD}")
+        said = self.check("timeline: [{at: 1s, power-off: etcd-0}, {start: {member: etcd-0, dir: empty}}, {after: 2s}]",
+                          manifest(main), code=UNSAFE, options=("--manifest", "m.yaml", "--verbose"))
+        self.assertRegex(said, r"(?s)power-off etcd-0.*has lost\+found\.")
+
     def test_a_script_needs_its_mode(self):
         main = container("", [DATA, mount("files", "/scripts")], command=["/scripts/start"])
         self.check(IDLE, manifest(main, {"start": f"#!/bin/sh\nexec {ETCD}"}), "Permission denied", code=STALLED)
@@ -130,10 +136,17 @@ class Images(Case):
             self.assertNotIn("install", said)
 
     def test_a_probe_cannot_use_a_shell_that_the_image_lacks(self):
-        for tag, words in ("3.6.6-0", "has no shell"), ("3.5.23-0", "is not known to have a shell"):
+        for tag, words in ("3.6.6-0", "has no shell"), ("3.9.0-0", "is not known to have a shell"):
             main = container("", image=f"registry.k8s.io/etcd:{tag}", command=ETCD.split(),
                              readinessProbe={"exec": {"command": ["/bin/sh", "-c", "true"]}})
             self.check(IDLE, manifest(main), f"{tag} {words}", code=UNDECIDED)
+
+    def test_an_unknown_tag_is_assumed_to_have_the_shell_of_earlier_images(self):
+        digest = "quay.io/coreos/etcd@sha256:a"
+        for image, script in (digest, "true"), ("registry.k8s.io/etcd:3.5.23-0", "[[ a = a ]]"):
+            self.check(IDLE, manifest(container(f"{script} && exec {ETCD}", image=image)), "a pass assumes that the image")
+        for script in "exit 1", f"curl -V; exec {ETCD}":
+            self.check(IDLE, manifest(container(script, image=digest)), code=UNDECIDED)
 
     def test_a_command_that_is_found_later_in_path_is_no_lack(self):
         main = container("", command=["etcd", "--data-dir=/proc/etcd"], env=[{"name": "PATH", "value": "/a:/usr/local/bin"}])

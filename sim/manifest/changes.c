@@ -25,6 +25,7 @@ static bool is_same_with_default(struct comparison *c, const struct tree *now,
         const char *key;
         const char *usual;
     } defaults[] = {{"volumeMode", "Filesystem"},
+                    {"volumeName", ""},
                     {"podManagementPolicy", "OrderedReady"},
                     {"serviceName", ""},
                     {"apiGroup", "rbac.authorization.k8s.io"},
@@ -118,19 +119,45 @@ static void refuse(struct reading *r, const struct tree *at, const char *field, 
                  path, r->current->kind, r->current->name, change);
 }
 
+/* Returns what may keep Kubernetes from refusing this change of a Job; NULL: nothing. */
+static const char *doubt_about_job(const struct comparison *c, const struct object *installed,
+                                   const char *path)
+{
+    if (!is_absent(tree_get(tree_get(installed->tree, "spec"), "ttlSecondsAfterFinished"))) {
+        return "its ttlSecondsAfterFinished have passed";
+    }
+    if (strchr(installed->name, '1') != NULL) {
+        return "the 1 in its name is `.Release.Revision`";
+    }
+    const bool may_be_equal =
+        c->now == NULL || c->before == NULL || strstr(path, ".resources.") != NULL;
+    return may_be_equal ? "that is only a default or another spelling" : NULL;
+}
+
 static void keep_field(struct reading *r, const struct object *installed, const char *parent,
                        const char *key)
 {
-    const struct tree *now =
-        *parent != '\0' ? tree_get(r->current->tree, parent) : r->current->tree;
+    const struct object *o = r->current;
+    const struct tree *now = *parent != '\0' ? tree_get(o->tree, parent) : o->tree;
     const struct tree *before =
         *parent != '\0' ? tree_get(installed->tree, parent) : installed->tree;
     struct comparison c = {.r = r, .path.mem = r->mem};
     buf_add_str(&c.path, parent);
-    if (find_change_of_field(&c, now, before, key)) {
-        refuse(r, c.now != NULL ? c.now : now, key, buf_cstr(&c.path),
+    if (!find_change_of_field(&c, now, before, key)) {
+        return;
+    }
+    const char *path = buf_cstr(&c.path);
+    const char *doubt = strcmp(o->kind, "Job") == 0 ? doubt_about_job(&c, installed, path) : NULL;
+    const struct tree *at = c.now != NULL ? c.now : now;
+    if (doubt == NULL) {
+        refuse(r, at, key, path,
                text_printf(r->mem, " from %s to %s", words_of(c.before, r->mem),
                            words_of(c.now, r->mem)));
+    } else {
+        reading_omit(r, at, MANIFEST_ON_UPGRADE,
+                     "Kubernetes refuses the change of `%s` of the Job %s, unless %s; if so, pass "
+                     "--leave-out Job/%s",
+                     path, o->name, doubt, o->name);
     }
 }
 

@@ -87,6 +87,20 @@ class Refusals(Case):
         self.upgrade(OLD, new, "--leave-out Job/orphan", "without that, the chart cannot be upgraded", code=UNDECIDED)
         self.upgrade(OLD, new, code=UNMET, options=("--leave-out", "Job/orphan"))
 
+    def test_the_change_of_a_job_fails_only_if_its_refusal_is_certain(self):
+        def job(name="setup", ttl=None, **fields):
+            pod = {"containers": [{"name": "a", "image": "tool:1", **fields}]}
+            return plus(OLD, "Job", name, spec={"ttlSecondsAfterFinished": ttl, "template": {"spec": pod}})
+
+        alone = "--leave-out", "Workloads/all"
+        self.upgrade(job(), job(image="tool:2"), "pod/upgrade/refused-template", code=UNMET, options=alone)
+        for old, new, words in ((job(ttl=60), job(ttl=60, image="tool:2"), "ttlSecondsAfterFinished"),
+                                (job("setup-1"), job("setup-1", image="tool:2"), ".Release.Revision"),
+                                (job(), job(imagePullPolicy="IfNotPresent"), "only a default")):
+            with self.subTest(words):
+                self.upgrade(old, new, words, code=UNDECIDED, options=alone)
+        self.upgrade(old, new, options=("--leave-out", "Job/setup"))
+
     def test_a_change_that_is_not_simulated_is_undecided(self):
         shared = manifest(POD, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "first"}}],
                           stateful_set={"volumeClaimTemplates": []})
@@ -160,6 +174,11 @@ class OnePod(Case):
         script = "until etcdctl del a; do sleep 1; done"
         new = manifest({**POD, "lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", script]}}}})
         self.upgrade(OLD, new, "pod/upgrade/keys", "a is gone", code=UNMET)
+
+    def test_a_key_that_an_application_may_have_changed_is_undecided(self):
+        app = "--app", "app=sh -c 'sleep 2; until etcdctl put a 2; do sleep 1; done; sleep 99'"
+        self.upgrade(OLD, NEW, "an application may have done that", options=app, code=UNDECIDED,
+                     scenario="apps: {app: {}}\n" + UPGRADE.replace("after: 1s", "after: 5s"))
 
     def test_the_keys_of_steps_may_change(self):
         self.upgrade(OLD, NEW, scenario=UPGRADE.replace("{after: 1s}", "{after: 2s, ctl: put a 2}"))

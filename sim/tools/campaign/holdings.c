@@ -11,7 +11,9 @@
 /* The first character of a packed line. The lines after an application's name are about it. */
 enum {
     LINE_ALL_HELD = 'H',
-    LINE_WARNING = 'w',
+    LINE_WARNING = 'w', /* about an application */
+    LINE_POD_WARNING = 'p',
+    LINE_RUNBOOK_WARNING = 'r',
     LINE_NEVER_LOST = 'u', /* the warning that no fault took a holding away */
     LINE_APPLICATION = 'a',
     LINE_NEEDS_NAME = 'n',
@@ -27,6 +29,7 @@ struct holding_sum {
 };
 
 struct warning_sum {
+    int kind; /* of its line */
     const char *text;
     uint64_t runs;
     uint64_t seed; /* the lowest */
@@ -42,6 +45,18 @@ struct holding_sums {
     ARRAY(struct warning_sum) warnings;
 };
 
+/* Returns 0 for a caveat that a campaign only counts. */
+static int kind_of_line(const struct journal *journal, const struct caveat *caveat)
+{
+    if (caveat->kind == CAVEAT_APPLICATION) {
+        return caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING;
+    }
+    if (caveat->kind == CAVEAT_PROBE_KILL) {
+        return LINE_POD_WARNING;
+    }
+    return is_runbook_warning(journal, caveat) ? LINE_RUNBOOK_WARNING : 0;
+}
+
 void holdings_pack(const struct journal *journal, struct buf *out)
 {
     size_t held = 0;
@@ -54,11 +69,9 @@ void holdings_pack(const struct journal *journal, struct buf *out)
         buf_printf(out, "%c\n", LINE_ALL_HELD);
     }
     ARRAY_EACH (caveat, journal->caveats) {
-        if (caveat->kind == CAVEAT_APPLICATION || caveat->kind == CAVEAT_PROBE_KILL ||
-            is_runbook_warning(journal, caveat)) {
-            buf_printf(out, "%c%.*s\n",
-                       caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING,
-                       (int)strcspn(caveat->text, "\n"), caveat->text);
+        const int kind = kind_of_line(journal, caveat);
+        if (kind != 0) {
+            buf_printf(out, "%c%.*s\n", kind, (int)strcspn(caveat->text, "\n"), caveat->text);
         }
     }
     ARRAY_EACH (item, journal->holding_notes) {
@@ -89,7 +102,7 @@ static struct holding_sums *sums_of(struct campaign *c)
     return c->holdings;
 }
 
-static void add_warning(struct holding_sums *sums, uint64_t seed, const char *text)
+static void add_warning(struct holding_sums *sums, int kind, uint64_t seed, const char *text)
 {
     size_t at = 0;
     while (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) < 0) {
@@ -104,7 +117,7 @@ static void add_warning(struct holding_sums *sums, uint64_t seed, const char *te
         }
         struct warning_sum *sum = &sums->warnings.items[at];
         memmove(sum + 1, sum, (sums->warnings.count - 1 - at) * sizeof(*sum));
-        *sum = (struct warning_sum){text_copy(sums->mem, text), 1, seed};
+        *sum = (struct warning_sum){kind, text_copy(sums->mem, text), 1, seed};
     }
 }
 
@@ -142,16 +155,18 @@ void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
     for (struct slice rest = slice_str(packed != NULL ? packed : ""); rest.len > 0;) {
         buf_clear(&line);
         buf_add_slice(&line, slice_cut(&rest, '\n'));
-        if (*buf_cstr(&line) == LINE_APPLICATION) {
+        const int kind = (unsigned char)*buf_cstr(&line);
+        if (kind == LINE_APPLICATION) {
             sum = sum_named(sums_of(c), buf_cstr(&line) + 1);
-        } else if (*buf_cstr(&line) == LINE_ALL_HELD) {
+        } else if (kind == LINE_ALL_HELD) {
             sums_of(c)->runs_all_held++;
-        } else if (*buf_cstr(&line) == LINE_WARNING) {
-            add_warning(sums_of(c), seed, buf_cstr(&line) + 1);
-        } else if (*buf_cstr(&line) == LINE_NEVER_LOST) {
+        } else if (kind == LINE_WARNING || kind == LINE_POD_WARNING ||
+                   kind == LINE_RUNBOOK_WARNING) {
+            add_warning(sums_of(c), kind, seed, buf_cstr(&line) + 1);
+        } else if (kind == LINE_NEVER_LOST) {
             /* Most cases of a table take nothing away, and need not: its outage does. */
             if (c->tabled.count == 0) {
-                add_warning(sums_of(c), seed, buf_cstr(&line) + 1);
+                add_warning(sums_of(c), LINE_WARNING, seed, buf_cstr(&line) + 1);
             }
         } else if (sum != NULL) {
             add_line(sum, seed, buf_cstr(&line), c->holdings->mem);
@@ -222,21 +237,31 @@ void holdings_tell(const struct campaign *c, struct buf *out)
     }
 }
 
+static void json_warnings(const struct holding_sums *sums, const char *key, int kind,
+                          struct json *j)
+{
+    json_key_array(j, key);
+    ARRAY_EACH (sum, sums->warnings) {
+        if (sum->kind == kind) {
+            json_object(j);
+            json_key_cstr(j, "text", sum->text);
+            json_key_u64(j, "runs", sum->runs);
+            json_key_u64(j, "seed", sum->seed);
+            json_object_end(j);
+        }
+    }
+    json_array_end(j);
+}
+
 void holdings_json(const struct campaign *c, struct json *j)
 {
     if (c->holdings == NULL) {
         return;
     }
     json_key_u64(j, "runs_with_all_held", c->holdings->runs_all_held);
-    json_key_array(j, "application_warnings");
-    ARRAY_EACH (sum, c->holdings->warnings) {
-        json_object(j);
-        json_key_cstr(j, "text", sum->text);
-        json_key_u64(j, "runs", sum->runs);
-        json_key_u64(j, "seed", sum->seed);
-        json_object_end(j);
-    }
-    json_array_end(j);
+    json_warnings(c->holdings, "application_warnings", LINE_WARNING, j);
+    json_warnings(c->holdings, "pod_warnings", LINE_POD_WARNING, j);
+    json_warnings(c->holdings, "runbook_warnings", LINE_RUNBOOK_WARNING, j);
     json_key_array(j, "suggested_holds");
     ARRAY_EACH (sum, c->holdings->apps) {
         json_object(j);

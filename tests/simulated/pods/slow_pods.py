@@ -76,8 +76,10 @@ class Kills(SlowCase):
         self.roll(self.NO_QUORUM, "/livez", scenario=self.OUTAGE, pods="{}", livenessProbe=HEALTH)
         (self.dir / "quorate.yaml").write_text(
             "on: sim:etcd\ntests:\n  chart: {scenarios: [s.yaml], manifest: m.yaml, seeds: 1}\n")
-        for command in ["test"], ["campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml"]:
-            self.assertRegex(" ".join(self.quorate(*command).split()), "warning: [^:]*" + re.escape(self.NO_QUORUM))
+        self.assertRegex(" ".join(self.quorate("test").split()), "warning: [^:]*" + re.escape(self.NO_QUORUM))
+        result = self.json("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
+        self.assertIn(self.NO_QUORUM, result["pod_warnings"][0]["text"])
+        self.assertEqual(result["application_warnings"], [])
 
     def test_a_kill_of_a_paused_member_is_the_purpose_of_the_probe(self):
         said = self.roll("its container is stopped", scenario="timeline: [{at: 1s, pause: etcd-0, for: 12s}, {after: 13s}]",

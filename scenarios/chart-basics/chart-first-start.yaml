@@ -9,7 +9,8 @@ vary:
   trouble: [none, crash, power-off, deletion]
 timeline:
   - {at: 0s, start: all}
-  # By then etcd has its first log entry. A single member does not survive an earlier crash, whatever its chart does.
+  # The simulated disk lets etcd write its first log entry in half that time. An earlier crash can show etcd's bug
+  # first-boot-interrupted, which no chart prevents.
   - {if: trouble == crash, when: running(etcd-0), within: 1h, after: 80ms, crash: etcd-0, for: 5s, as: hit}
   - {if: trouble == power-off, when: running(etcd-0), within: 1h, after: 80ms, power-off: etcd-0, for: 15s, as: hit}
   - {if: trouble == deletion, when: running(etcd-0), within: 1h, after: 80ms, stop: etcd-0, for: 5s, as: hit}

@@ -106,9 +106,16 @@ static bool awaits_run(const struct campaign *c, const struct part *part)
            order_count_runs_of(c, (size_t)(part - c->parts.items)) > 0;
 }
 
+/* A shipped directory may run in part. But a case for any number of pods tests what no other one
+ * does, such as the upgrade, and is not among the parts unless it fits the chart. */
+static bool counts_on_its_own(const struct part *part)
+{
+    return !shipped_contains(part->s->path) || part->s->min_replicas != 0;
+}
+
 static bool own_awaits_run(const struct campaign *c, const struct part *part)
 {
-    return needs_each_scenario(c) && awaits_run(c, part) && !shipped_contains(part->s->path);
+    return needs_each_scenario(c) && awaits_run(c, part) && counts_on_its_own(part);
 }
 
 static bool shipped_awaits_run(const struct campaign *c, const char *path)
@@ -157,7 +164,7 @@ static bool is_listed(const struct campaign *c, const struct scenario *s)
 static void check_results(struct campaign *c)
 {
     ARRAY_EACH (part, c->parts) {
-        if (part->runs > 0 && runs_with_result(part) == 0 && !shipped_contains(part->s->path) &&
+        if (part->runs > 0 && runs_with_result(part) == 0 && counts_on_its_own(part) &&
             !is_listed(c, part->s)) {
             add(c, part->s->name, part->s->path, 1, NO_RESULT, VERDICT_UNDECIDED);
         }

@@ -1,6 +1,6 @@
 # Members that the user's command starts, on the etcd in PATH.
 if(QUORATE_NATIVE)
-    quorate_python_tests(basics.py integration QUICK Language EXTENDED FixedMembers Examples)
+    quorate_python_tests(basics.py integration QUICK Language EXTENDED FirstStart FixedMembers Examples)
     quorate_python_tests(kubelet.py integration SLOW Examples EXTENDED Patience)
     quorate_python_tests(slow_pods.py integration EXTENDED FurtherProbes)
     quorate_python_tests(rendering.py integration)

@@ -8,7 +8,7 @@ import unittest
 from xml.etree import ElementTree
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import INVALID, ROOT, UNDECIDED, UNMET, BaseCase
+from support.case import INVALID, ROOT, STALLED, UNDECIDED, UNFINISHED, UNMET, BaseCase
 
 FIXED = pathlib.Path(__file__).resolve().with_name("fixed_chart.py")
 PARALLEL = f"{FIXED} Parallel"
@@ -141,6 +141,10 @@ class NotRun(ChartCase):
         self.assertIn("a fixed manifest has nothing to upgrade from", said)
         self.assertIn("<h2>Not run</h2>", self.read("quorate-results/report/index.html"))
 
+    def test_a_suite_does_not_pass_if_its_time_is_over_before_a_case_that_fits(self):
+        self.write("quorate.yaml", f"on: sim:etcd\ntests: {{t: {{scenarios: chart-basics, render: {PARALLEL}, time: 1s}}}}")
+        self.assertIn("the time was over before its first run", one_line(self.quorate("test", "--jobs", 1, code=UNFINISHED)))
+
     def test_only_such_cases_are_no_pass(self):
         said = self.refusal("campaign", "chart-late-start", "chart-upgrade", *ONCE, "--manifest", self.manifest(1))
         self.assertIn("it needs at least 2 pods", said)
@@ -160,6 +164,18 @@ class Upgrade(ChartCase):
     def test_each_pod_starts_slowly_in_the_upgrade_and_in_the_restart(self):
         said = self.quorate("run", "chart-upgrade", "--case", "slow-start", *ETCD, "--render", PARALLEL, "--verbose")
         self.assertEqual(one_line(said).count("loads its database slowly"), 6)
+
+
+class FirstStart(ChartCase):
+    def test_a_crash_before_the_first_entry_is_the_known_bug_of_etcd(self):
+        case = (ROOT / "scenarios/chart-basics/chart-first-start.yaml").read_text()
+        early = case.replace("when: running(etcd-0), within: 1h, after: 80ms, crash: etcd-0",
+                             'at: 0s, crash: {member: etcd-0, in: "wal.(*WAL).Save"}')
+        for probe in "readinessProbe", "livenessProbe":
+            manifest = self.write("m.yaml", self.read(self.manifest(1)).replace("readinessProbe", probe))
+            said = self.quorate("run", self.write("early.yaml", early), "--case", "crash", *ETCD, "--manifest", manifest,
+                                code=STALLED)
+            self.assertRegex(said, "known: +first-boot-interrupted")
 
 
 class FixedMembers(ChartCase):

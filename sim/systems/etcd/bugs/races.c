@@ -397,6 +397,11 @@ static const struct bug rows[] = {
          "a member has restarted with an empty log and knows no member, and nobody has ever led",
      .claims =
          CLAIMS({.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_NO_VOTERS, 0},
+                               .never = INCIDENT_LEADER}},
+                {.signature = {"pod/serves/not-serving", .during = {INCIDENT_NO_VOTERS, 0},
+                               .never = INCIDENT_LEADER}},
+                /* A probe kills such a member again and again, so it may be in its back-off. */
+                {.signature = {"pod/serves/killed", .during = {INCIDENT_NO_VOTERS, 5 * MIN_NS},
                                .never = INCIDENT_LEADER}})},
     {.name = "hash-at-revision-one",
      .what = "Hash returns revision 1 while the member installs a snapshot",

@@ -76,6 +76,9 @@ const struct url_flags *url_flags_of(const char *name);
  * the old ones. */
 bool urls_follow_effect(const struct comparison *c, const struct state_change *change,
                         size_t member);
+/* Adds a finding if the effect names client URLs at which a member does not listen. With a proxy on
+ * its machine, the effect has to name the listeners too. */
+void check_client_listeners(struct comparison *c);
 
 /* effect_unnamed.c */
 /* Adds the changes that the effect does not name. Those that others can follow from come first. */

@@ -347,5 +347,6 @@ struct comparison effect_compare_named(const struct journal *journal,
             check_setting(&c, &(struct effect_setting){"peer-urls", named->value, true});
         }
     }
+    check_client_listeners(&c);
     return c;
 }

@@ -1,4 +1,5 @@
-/* Tells which changes of a member's URLs follow from those that an effect names. */
+/* Tells which changes of a member's URLs follow from those that an effect names, and which have to.
+ */
 #include "base/macros.h"
 #include "base/text.h"
 #include "effect.h"
@@ -85,4 +86,58 @@ bool urls_follow_effect(const struct comparison *c, const struct state_change *c
     const char *named = by_list ? urls->listed : urls->advertised;
     return is_within(change->after, change->before, state_value(c->after, topic, named, member)) &&
            is_within(change->before, change->after, state_value(c->before, topic, named, member));
+}
+
+static bool has_host(struct slice url, const char *host)
+{
+    const struct slice part = parts_of(url).host; /* such as "//10.0.0.1:" */
+    return host != NULL && part.len > strlen("//:") &&
+           slice_eq_str(slice_of(part.ptr + strlen("//"), part.len - strlen("//:")), host);
+}
+
+static bool serves_others_at(struct slice listener, struct slice url)
+{
+    return has_same_scheme_and_port(listener, url) && !has_host(listener, "127.0.0.1") &&
+           !has_host(listener, "localhost") && !has_host(listener, "[::1]");
+}
+
+/* Returns a client URL on its own machine that the member advertises in vain; NULL: it has none. */
+static const char *unserved_url(const struct comparison *c, size_t member)
+{
+    const struct member_spec *spec = c->journal->members[member].spec;
+    const char *grpc = state_value(c->after, TOPIC_SETTINGS, "listen-client-urls", member);
+    const char *http = state_value(c->after, TOPIC_SETTINGS, "listen-client-http-urls", member);
+    const char *urls = state_value(c->after, TOPIC_SETTINGS, "advertise-client-urls", member);
+    for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
+        const struct slice url = slice_cut(&rest, ',');
+        const bool is_own =
+            has_host(url, spec->host) || has_host(url, spec->name) || has_host(url, spec->dns_name);
+        if (is_own && !list_has(grpc, url, serves_others_at) &&
+            !list_has(http, url, serves_others_at)) {
+            return text_copy_slice(c->journal->mem, url);
+        }
+    }
+    return NULL;
+}
+
+void check_client_listeners(struct comparison *c)
+{
+    const struct url_flags *urls = url_flags_of("client-urls");
+    struct finding f = {.topic = TOPIC_SETTINGS, .name = urls->listening, .fact = urls->listening};
+    if (effect_names_setting(c->effect, urls->listening) ||
+        !(effect_names_setting(c->effect, urls->listed) ||
+          effect_names_setting(c->effect, urls->advertised))) {
+        return;
+    }
+    for (uint64_t rest = c->after->members; rest != 0; rest &= rest - 1) {
+        f.members |= unserved_url(c, first_member(rest)) != NULL ? rest & -rest : 0;
+    }
+    if (f.members != 0) {
+        const size_t i = first_member(f.members);
+        f.what = text_printf(c->journal->mem, "%s advertises %s, and its %s is %s",
+                             c->journal->members[i].spec->name,
+                             printable(c->journal, unserved_url(c, i)), f.fact,
+                             value_in_words(c->journal, state_value(c->after, f.topic, f.fact, i)));
+        *PUSH(c->journal, c->findings) = f;
+    }
 }

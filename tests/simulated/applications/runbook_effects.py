@@ -158,6 +158,14 @@ class Causes(Case):
     def test_a_wildcard_needs_a_value(self):
         self.assert_unmet(on("n1", RESTART), (*ALONE, "--effect=listen-metrics-urls=*"), "listen-metrics-urls", "is empty on n1")
 
+    def test_a_client_url_needs_a_listener(self):
+        words = *ALONE, "--effect=client-urls=http://*:2479"
+        move = "sed -i /ADVERTISE_CLIENT/s/2379/2479/ /etc/default/etcd"
+        listen = setting("LISTEN_CLIENT_URLS=http://10.0.0.1:2379,http://127.0.0.1:2379,http://10.0.0.1:2479")
+        self.assert_unmet(on("n1", move, RESTART), words, "listen-client-urls", "n1 advertises http://10.0.0.1:2479")
+        self.once(on("n1", move, RESTART), *words, "--effect=listen-client-urls=http://*:2379")
+        self.once(on("n1", move, listen, RESTART), *words)
+
     def test_a_peer_url_needs_an_update_of_the_member_list(self):
         edit = "sed -i /PEER_URLS/s/2380/2390/ /etc/default/etcd"
         move = on("n1", edit, RESTART)

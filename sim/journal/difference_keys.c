@@ -132,6 +132,19 @@ static void add_change(struct key_comparison *k, const struct state_fact *old, c
                                             .after = value});
 }
 
+/* A key that has got a lease will expire, and one that has lost its lease will not. */
+static void compare_leases(struct key_comparison *k, const struct state_fact *old,
+                           const struct state_fact *new)
+{
+    if ((old->lease == 0) != (new->lease == 0) && difference_are_equal(old->value, new->value) &&
+        map_get(&k->puts, fact_hash(new->name, new->value)) == NULL) {
+        add_change(k, old,
+                   text_printf(k->c->mem, "%s %s", new->value,
+                               new->lease != 0 ? "with a lease" : "without its lease"),
+                   0);
+    }
+}
+
 /* `facts` are those of the key afterwards: first of the members that differ, then of the cluster.
  */
 static void compare_key(struct key_comparison *k, const struct state_fact *old,
@@ -160,6 +173,9 @@ static void compare_key(struct key_comparison *k, const struct state_fact *old,
         }
     }
     add_change(k, old, common, differing != 0 ? k->c->after->keys_of & ~differing : 0);
+    if (has_common) {
+        compare_leases(k, old, &facts[count - 1]);
+    }
 }
 
 /* Returns the number of facts from `first` on that are of this key. */

@@ -23,7 +23,8 @@ static void visit_put(const struct walk *w, const Etcdserverpb__PutRequest *put)
         visit_write(w, (struct own_write){.kind = OWN_PUT,
                                           .key = pb_slice(put->key),
                                           .value = pb_slice(put->value),
-                                          .lease = put->lease});
+                                          .lease = put->lease,
+                                          .keeps_lease = put->ignore_lease});
     }
 }
 

@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "cluster/backup_files.h"
 #include "database_records.h"
@@ -37,6 +38,7 @@ struct key_table {
     struct map revisions; /* that own writes have made */
     size_t open_writes;   /* own ones that may have made a revision just now */
     bool deletes_ranges;  /* an own write does */
+    revision_t due;       /* the last own write before the runbook */
     size_t places;        /* the number of members that are read */
     size_t place;         /* of the present one */
 };
@@ -102,12 +104,14 @@ static void note_own_write(void *data, const struct own_write *write)
 {
     struct key_table *t = data;
     const struct cluster_state *before = &t->r->journal->runbook->states->before;
+    const bool is_in_before =
+        write->revision != 0 && before->is_taken && write->call->end_ns <= before->keys_ns;
+    t->due = is_in_before && t->r->state->epoch == 0 ? MAX(t->due, write->revision) : t->due;
     if (write->kind == OWN_PUT || write->kind == OWN_DELETE) {
         struct table_key *key = table_get(t, write->key);
         const bool is_traffic = write->kind == OWN_PUT && own_write_is_traffic(write);
         key->is_traffic |= is_traffic;
-        key->was_there |= is_traffic && write->revision != 0 && before->is_taken &&
-                          write->call->end_ns <= before->keys_ns;
+        key->was_there |= is_traffic && is_in_before;
         key->may_go |= write->kind == OWN_DELETE || write->lease != 0;
         t->deletes_ranges |= write->range_end.len > 0;
     }
@@ -144,14 +148,15 @@ static void take_lease(struct database_visitor *visitor, int64_t id, int64_t ttl
     }
 }
 
-/* True if the member has revisions beyond those of its file that no own write explains. */
+/* True if the member has revisions beyond those of its file that no own write explains, or that the
+ * state before has. */
 static bool lacks_writes(const struct key_table *t, const struct member *m, revision_t stored)
 {
     size_t unknown = 0;
     for (revision_t r = m->view->revision; r > stored && unknown <= t->open_writes; r--) {
         unknown += map_get(&t->revisions, (uint64_t)r) == NULL ? 1 : 0;
     }
-    return unknown > t->open_writes;
+    return unknown > t->open_writes || (stored < t->due && t->due <= m->view->revision);
 }
 
 /* Returns what is wrong with the file; NULL: nothing. */
@@ -240,7 +245,7 @@ static void apply_to(struct key_table *t, struct table_key *key, const struct ow
     if (key->revision <= write->revision) {
         key->revision = write->revision;
         key->values[0] = write->kind == OWN_PUT ? state_value_text(t->mem, write->value) : NULL;
-        key->lease = write->lease;
+        key->lease = write->keeps_lease ? key->lease : write->lease;
     }
 }
 

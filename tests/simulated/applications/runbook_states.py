@@ -108,6 +108,15 @@ class Keys(Case):
         self.assertEqual(self.changes("etcdctl put a 1", file), {})
         self.assertEqual(set(self.changes("etcdctl del --prefix ''", file).values()), {("written by Quorate", None)})
 
+    def test_a_key_that_gets_a_lease_has_changed(self):
+        script = "etcdctl put schema-version 42 --lease $(etcdctl lease grant 600 | cut -d' ' -f2)"
+        self.assertEqual(self.changes(script, *ALONE), {"schema-version": ("42", "42 with a lease")})
+
+    def test_keys_that_etcd_has_not_committed_are_not_gone(self):
+        file = self.write_scenario("members: 1\nrunbook: true\nflags: {backend-batch-interval: 1h}")
+        difference = self.once("ssh n1 touch /etc/a", file)["difference"]
+        self.assertEqual((difference["changes"], [gap["topic"] for gap in difference["not_read"]]), ([], ["keys"]))
+
     def test_authentication_hides_no_key(self):
         script = "etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable\n" \
                  "etcdctl --user root:secret del schema-version"

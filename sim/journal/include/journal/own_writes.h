@@ -20,6 +20,7 @@ struct own_write {
     struct slice range_end;
     struct slice value;
     int64_t lease;
+    bool keeps_lease;    /* of OWN_PUT: the key keeps the one that it has */
     int64_t ttl_s;       /* of OWN_GRANT, which is visited only with its response */
     revision_t revision; /* 0: it was not acknowledged, but may have taken effect */
 };

@@ -2,6 +2,7 @@
 #include "scenario/runbook_effect.h"
 
 #include <ctype.h>
+#include <strings.h>
 
 #include "base/bits.h"
 #include "base/duration.h"
@@ -155,16 +156,27 @@ static const char *read_certificate(struct reading *r, const char *word)
     return NULL;
 }
 
+/* True if the word is a truth value in YAML or a shell, and so hardly meant as a path. */
+static bool is_truth_value(const char *word)
+{
+    static const char *const words[] = {"true", "false", "yes", "no", "y",
+                                        "n",    "on",    "off", "1",  "0"};
+    bool is_found = false;
+    for (size_t i = 0; i < COUNT(words); i++) {
+        is_found |= strcasecmp(word, words[i]) == 0;
+    }
+    return is_found;
+}
+
 static const char *read_backup(struct reading *r, const char *word)
 {
     struct backup_place place = {.text = word, .path = word, .is_anywhere = true};
     const size_t len = strcspn(word, ":/");
     const char *mistake = NULL;
-    if (*word == '\0' || strcmp(word, "false") == 0 || strcmp(word, ":") == 0) {
-        return refuse(r, "true, PATH or HOST:PATH", word);
-    }
-    if (strcmp(word, "true") == 0) {
+    if (strcasecmp(word, "true") == 0) {
         place.path = NULL;
+    } else if (*word == '\0' || is_truth_value(word) || strcmp(word, ":") == 0) {
+        return refuse(r, "true, PATH or HOST:PATH", word);
     } else if (word[len] == ':') {
         const char *host = mem_strdup(r->mem, word, len);
         place = (struct backup_place){word, word[len + 1] != '\0' ? word + len + 1 : NULL, false,

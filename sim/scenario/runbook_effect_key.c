@@ -39,6 +39,19 @@ const char *runbook_effect_value(const struct tree *t, struct mem *mem)
     return buf_cstr(&joined);
 }
 
+const char *runbook_effect_lacks_value(const char *key, struct mem *mem)
+{
+    const size_t len = strcspn(key, ":=");
+    if (key[len] != '\0') {
+        return text_printf(mem, "a name needs a colon and a space after it; write `%.*s: %s`",
+                           (int)len, key, key + len + 1);
+    }
+    return text_printf(mem, "`%s` has no value; %s", key,
+                       runbook_effect_has_name(slice_str(key))
+                           ? FORM
+                           : "a list needs brackets, as in `add: [n4, n5]`");
+}
+
 void runbook_effect_read(struct parser *p, const struct tree *t)
 {
     struct text_list *texts = &p->s->runbook_effect;
@@ -49,6 +62,11 @@ void runbook_effect_read(struct parser *p, const struct tree *t)
     for (size_t i = 0; i < count; i++) {
         const struct tree *item = t->kind == TREE_SCALAR ? t : t->items[i];
         const char *text = runbook_effect_value(item, p->mem);
+        if (t->kind == TREE_MAP && item->kind == TREE_NULL) {
+            diagnostic_add(p->m, t->keys[i]->at, "%s",
+                           runbook_effect_lacks_value(t->keys[i]->text, p->mem));
+            return;
+        }
         if (text == NULL) {
             diagnostic_add(p->m, item->at, FORM);
             return;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "campaign/campaign.h"
+#include "scenario/runbook_effect.h"
 #include "shipped/shipped.h"
 
 #define SUFFIX     ".yaml"
@@ -56,6 +57,14 @@ int installed_find(const char *name, struct buf *path, struct messages *messages
     bool named = as_path || campaign_yaml_ending(name) == 0;
     /* A release of etcd is unpacked as a folder with a program of that name. */
     bool program = exists && !shipped_path_is_directory(name) && access(name, X_OK) == 0;
+    const size_t len = strcspn(name, "=");
+    if (!exists && name[len] == '=' && runbook_effect_has_name(slice_of(name, len))) {
+        messages_error(messages,
+                       "no scenario \"%s\"; if it is a part of --effect, put a comma before it, as "
+                       "in --effect remove=n3,add=n4",
+                       name);
+        return ERR_NOT_FOUND;
+    }
     if ((!exists || program) && named) {
         bool found = installed_find_shipped(name, path);
         if (found && as_path && !exists) {

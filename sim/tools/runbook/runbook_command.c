@@ -146,6 +146,20 @@ static const char *spares_for_effect(const struct runbook_command *c)
     return spares.count > present ? text_list_join(spares, ",", c->mem) : NULL;
 }
 
+/* It is no error, because a runbook may be meant to introduce TLS. */
+static void warn_of_missing_tls(const struct runbook_command *c)
+{
+    struct runbook_effect effect;
+    size_t at = 0;
+    (void)runbook_effect_parse(runbook_effect_texts(c->s, &c->platforms.given.apps), NULL, c->mem,
+                               &effect, &at);
+    if ((effect.certificates | effect.certificates_in_use) != 0 && c->s->tls == TLS_NOWHERE &&
+        !c->platforms.given.tls && !c->s->hosts.is_unconfigured) {
+        messages_warn(c->messages, "the effect names certificates, but the cluster begins without "
+                                   "TLS; to renew them, add --tls");
+    }
+}
+
 int runbook_command_load(struct runbook_command *c, const char *path)
 {
     const char *const *command = c->platforms.given.apps.beside;
@@ -168,6 +182,7 @@ int runbook_command_load(struct runbook_command *c, const char *path)
         }
         return ERR_USAGE;
     }
+    warn_of_missing_tls(c);
     return 0;
 }
 

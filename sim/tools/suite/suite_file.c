@@ -164,9 +164,12 @@ static void add_pair(struct reading *r, struct suite_entry *e, struct suite_sett
                      const struct tree *t)
 {
     const bool nests = setting.option->input == run_input_named("--holds");
-    const char *joined = setting.option->input == run_input_named("--effect")
-                             ? runbook_effect_value(t, r->mem)
-                             : NULL;
+    const bool is_effect = setting.option->input == run_input_named("--effect");
+    if (is_effect && t->kind == TREE_NULL) {
+        diagnostic_add(r->errors, t->at, "%s", runbook_effect_lacks_value(setting.name, r->mem));
+        return;
+    }
+    const char *joined = is_effect ? runbook_effect_value(t, r->mem) : NULL;
     t = joined != NULL ? tree_text(r->mem, t->at, joined) : t;
     const bool is_list = nests && t->kind == TREE_LIST && t->count > 0;
     for (size_t i = 0; i < (is_list ? t->count : 1); i++) {
@@ -262,8 +265,13 @@ static void read_option(struct reading *r, struct suite_entry *e, const struct t
     }
     const struct suite_setting setting = {
         .option = o, .at = t->at, .is_default = tree_get(test, key) == NULL};
+    const bool is_empty = (t->kind == TREE_MAP || t->kind == TREE_LIST) && t->count == 0;
     if (o->value == NULL) {
         read_switch(r, e, setting, t);
+    } else if (is_empty && o->input == run_input_named("--effect")) {
+        diagnostic_add(r->errors, t->at,
+                       "an empty `effect` would check nothing; write `effect: {NAME: VALUE}`, or "
+                       "`effect: none` if nothing may change");
     } else if (t->kind == TREE_MAP && takes_pairs(o)) {
         read_pairs(r, e, o, common != NULL && common->kind == TREE_MAP ? common : NULL,
                    tree_get(test, key));

@@ -79,6 +79,8 @@ struct text_list runbook_effect_texts(const struct scenario *s, const struct app
  * neither a text nor a list of texts. */
 struct tree;
 const char *runbook_effect_value(const struct tree *t, struct mem *mem);
+/* Returns a sentence about a key of `effect` that has no value in YAML. */
+const char *runbook_effect_lacks_value(const char *key, struct mem *mem);
 /* Appends the texts as the value of the key `effect`. */
 void runbook_effect_write(struct text_list texts, struct buf *out);
 /* Returns why --effect does not suit the scenario, and sets *at as above; NULL: it does. */

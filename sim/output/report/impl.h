@@ -488,9 +488,10 @@ struct mark {
     const char *text;
     int64_t op; /* of a step whose calls are drawn on the mark: its `n`; otherwise 0 */
     size_t row;
-    bool left;   /* true if the label is to the left of the mark */
-    bool inside; /* true if the label is on the mark itself, because that is long enough */
-    bool bare;   /* true if the mark has no label, because no row has space for one */
+    size_t label_row; /* with `inside` */
+    bool left;        /* true if the label is to the left of the mark */
+    bool inside;      /* true if the label is on or below the mark, because that is long enough */
+    bool bare;        /* true if the mark has no label, because no row has space for one */
 };
 
 struct marks {

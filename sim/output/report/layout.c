@@ -356,7 +356,8 @@ static void lay_marks(struct layout *f, const char *title, const struct marks *m
             continue;
         }
         if (m->inside) {
-            put_label(&f->labels, chart_x(f->r, m->from_ns) + 2 * MARK_GAP, y, m->text);
+            put_label(&f->labels, chart_x(f->r, m->from_ns) + 2 * MARK_GAP,
+                      f->y + (int64_t)m->label_row * MARK_PITCH + MARK_PITCH / 2, m->text);
         } else if (m->left) {
             put_label(&f->labels_left, chart_x(f->r, m->from_ns) - MARK_GAP - 2, y, m->text);
         } else {

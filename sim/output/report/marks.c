@@ -37,6 +37,7 @@ struct placing {
     const struct report *r;
     struct marks *out;
     ARRAY(struct extent) taken;
+    bool keeps_bars_whole; /* a label that would cover its mark gets a row of its own */
 };
 
 static bool is_free(const struct placing *p, size_t row, int64_t from, int64_t to)
@@ -86,6 +87,12 @@ static void place(struct placing *p, struct mark mark)
     if (m->inside) {
         m->text = text_fit(r->mem, m->text, FONT_SMALL, to - from - 4 * MARK_GAP);
         settle_row(p, m, from, to);
+        m->label_row = m->row;
+        if (p->keeps_bars_whole && p->out->rows < ROWS_MAX) {
+            struct mark label = *m;
+            settle_row(p, &label, from, to);
+            m->label_row = label.row;
+        }
     } else if (m->left) {
         settle_row(p, m, from - width, to);
     } else {
@@ -212,7 +219,7 @@ void marks_wrong_answer(const struct report *r, struct marks *out)
 
 void marks_violations(const struct report *r, struct marks *out)
 {
-    struct placing p = {.r = r, .out = out};
+    struct placing p = {.r = r, .out = out, .keeps_bars_whole = true};
     for (size_t i = 0; i < r->violations.count; i++) {
         const struct violation_row *v = &r->violations.items[i];
         struct mark m = {.from_ns = v->from_ns, .to_ns = v->to_ns, .style = "violation"};

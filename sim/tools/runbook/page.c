@@ -218,6 +218,10 @@ void table_page(const struct runbook_table *table, struct buf *out)
     say(out, "<h1>Runbook ", table->title);
     say(out, "</h1>\n<p class=\"quiet\">On ", output_server(table->options.target));
     buf_printf(out, ", seed %llu</p>\n", (unsigned long long)table->options.seed);
+    if (table->coverage.effect != NULL) {
+        say(out, "<p>Stated effect: <code>", table->coverage.effect);
+        buf_add_str(out, "</code></p>\n");
+    }
     added_flags_html(&table->added_flags, out);
     buf_add_str(out, "<p class=\"totals\">");
     page_badge(out, verdict > VERDICT_UNDECIDED ? GRADE_BAD : grades[worst], verdict_name(verdict));

@@ -172,6 +172,12 @@ void table_write_digest(const struct runbook_table *table, struct buf *out)
 void table_text(const struct runbook_table *table, const char *page, struct buf *out)
 {
     buf_printf(out, "%-*s%s\n", LABEL_COLUMNS, "runbook", table->title);
+    /* A pass states its effect at the end. */
+    if (table->coverage.effect != NULL && table_verdict(table) != VERDICT_PASS) {
+        buf_printf(out, "%-*s", LABEL_COLUMNS, "effect");
+        text_printable(out, slice_str(table->coverage.effect));
+        buf_add_u8(out, '\n');
+    }
     buf_printf(out, "%-*s%s, seed %llu\n", LABEL_COLUMNS, "on",
                output_server(table->options.target), (unsigned long long)table->options.seed);
     added_flags_write(&table->added_flags, out);

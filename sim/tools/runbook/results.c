@@ -262,6 +262,11 @@ enum verdict table_verdict(const struct runbook_table *table)
     return worst;
 }
 
+bool table_has_effect(const struct runbook_table *table)
+{
+    return table->coverage.effect != NULL;
+}
+
 struct coverage table_coverage(const struct runbook_table *table)
 {
     struct coverage coverage = table->coverage;

@@ -161,6 +161,9 @@ static bool run_runbook(struct suite *suite, struct suite_test *test, struct tur
     test->result.server = text_copy(suite->mem, output_server(c->line.options.target));
     test->added_flags = table_added_flags(c->table);
     table_write_totals(c->table, &test->summary);
+    if (test->verdict == VERDICT_PASS && !table_has_effect(c->table)) {
+        buf_add_str(&test->summary, "; without `effect`, its job was not checked");
+    }
     suite->has_output_error |= !c->is_stored || c->page == NULL;
     if (suite->verbose) {
         table_text(c->table, NULL, &test->details);

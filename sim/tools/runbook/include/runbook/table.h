@@ -56,6 +56,7 @@ const char *table_accepted_fingerprint(const struct runbook_table *table, const 
 uint64_t table_failing(const struct runbook_table *table, size_t *kinds);
 /* Returns the number of cases that have run. */
 uint64_t table_runs(const struct runbook_table *table);
+bool table_has_effect(const struct runbook_table *table);
 /* Returns the worst verdict, without the failures of `known`. It is no pass if a case has not run,
  * or was left out. */
 enum verdict table_verdict(const struct runbook_table *table);

@@ -32,7 +32,7 @@ others_are_healthy() {
 }
 
 # add_and_start NAME HOST: takes the settings from the member list, because the response to
-# `member add` may have been lost.
+# `member add` may have been lost. It appends them, so that the machine keeps its other settings.
 add_and_start() {
     look_up "$2" || return
     [ "$role" != voter ] || return 0
@@ -41,13 +41,13 @@ add_and_start() {
     fi
     [ "$role" = learner ] || return
     cluster=$(echo "$members" | awk -F ', ' -v name="$1" '{print ($3 != "" ? $3 : name) "=" $4}')
-    cat <<END | ssh "$2" 'sudo tee /etc/default/etcd >/dev/null' || return
+    cat <<END | ssh "$2" 'sudo tee -a /etc/default/etcd >/dev/null' || return
 ETCD_NAME=$1
 ETCD_INITIAL_CLUSTER=$(echo "$cluster" | paste -sd ,)
 ETCD_INITIAL_CLUSTER_STATE=existing
 ETCD_LISTEN_PEER_URLS=http://$2:2380
 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://$2:2380
-ETCD_LISTEN_CLIENT_URLS=http://$2:2379
+ETCD_LISTEN_CLIENT_URLS=http://$2:2379,http://127.0.0.1:2379
 ETCD_ADVERTISE_CLIENT_URLS=http://$2:2379
 END
     ssh "$2" sudo systemctl start etcd

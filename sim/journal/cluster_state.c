@@ -72,6 +72,11 @@ const struct state_gap *state_find_gap(const struct cluster_state *state, enum s
     return NULL;
 }
 
+bool state_gap_is_of_auth(const struct state_gap *gap)
+{
+    return gap->topic == TOPIC_SETTINGS && gap->name != NULL && strcmp(gap->name, STATE_AUTH) == 0;
+}
+
 static const char *setting_of(const struct cluster_state *state, size_t member, const char *name)
 {
     const struct state_fact *fact = state_find(state, TOPIC_SETTINGS, name, member);

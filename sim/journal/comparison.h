@@ -15,6 +15,8 @@ struct state_comparison {
 /* difference.c */
 /* Both may be NULL. */
 bool difference_are_equal(const char *a, const char *b);
+/* True if two values of a setting differ only because Quorate has added it to one member. */
+bool difference_lacks_added_flag(const struct state_fact *with, const struct state_fact *other);
 /* Adds the change, or its members to an equal one. Changes come in the order of their names. */
 void difference_add(struct state_comparison *c, struct state_change change);
 

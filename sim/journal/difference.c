@@ -41,6 +41,11 @@ static bool is_hidden(const struct state_comparison *c, const struct state_fact 
            state_find_gap(c->after, fact->topic, fact->name, fact->member) != NULL;
 }
 
+bool difference_lacks_added_flag(const struct state_fact *with, const struct state_fact *other)
+{
+    return with->unadded != NULL && !other->is_given;
+}
+
 /* `old` or `new` may be NULL, here and below. */
 static bool is_same_setting(const struct state_fact *old, const struct state_fact *new)
 {
@@ -50,8 +55,7 @@ static bool is_same_setting(const struct state_fact *old, const struct state_fac
         return true;
     }
     if (old != NULL && new != NULL) {
-        return old->unadded != NULL &&
-               (new->is_default || difference_are_equal(old->unadded, new->value));
+        return difference_lacks_added_flag(old, new);
     }
     /* The many defaults of a new member, or of a new version's settings, would bury all else. */
     return any->is_default;
@@ -87,6 +91,39 @@ static enum side_effect side_effect_of(const struct state_comparison *c,
                                                                            : SIDE_NONE;
 }
 
+/* True if the list has the host, or a wildcard for it. */
+static bool covers_host(const char *hosts, struct slice host)
+{
+    struct slice domain = host;
+    (void)slice_cut(&domain, '.');
+    for (struct slice rest = slice_str(hosts); rest.len > 0;) {
+        const struct slice item = slice_cut(&rest, ',');
+        if (slice_eq(item, host) ||
+            (slice_starts_with(item, "*.") && slice_eq(slice_from(item, 2), domain))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the hosts of one certificate for which the other is not valid; NULL: there are none. */
+static const char *hosts_only_of(struct mem *mem, const struct state_fact *one,
+                                 const struct state_fact *other)
+{
+    struct buf hosts = {.mem = mem};
+    if (one == NULL || other == NULL || one->hosts == NULL || other->hosts == NULL) {
+        return NULL;
+    }
+    for (struct slice rest = slice_str(one->hosts); rest.len > 0;) {
+        const struct slice host = slice_cut(&rest, ',');
+        if (!covers_host(other->hosts, host)) {
+            buf_add_str(&hosts, text_comma(hosts.len));
+            buf_add_slice(&hosts, host);
+        }
+    }
+    return hosts.len > 0 ? buf_cstr(&hosts) : NULL;
+}
+
 static void compare(struct state_comparison *c, const struct state_fact *old,
                     const struct state_fact *new)
 {
@@ -101,7 +138,9 @@ static void compare(struct state_comparison *c, const struct state_fact *old,
                                  .members = any->member != STATE_CLUSTER ? bit(any->member) : 0,
                                  .before = value_of(old),
                                  .after = value_of(new),
-                                 .side_effect = side_effect_of(c, old, new)});
+                                 .side_effect = side_effect_of(c, old, new),
+                                 .lost_hosts = hosts_only_of(c->mem, old, new),
+                                 .new_hosts = hosts_only_of(c->mem, new, old)});
 }
 
 /* Returns the fact of the topic at *index or after it; NULL: there is none. */

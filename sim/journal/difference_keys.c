@@ -110,39 +110,51 @@ static void count_new_key(struct key_comparison *k, const char *name, const char
     k->c->result.changes.items[k->new_keys - 1].count++;
 }
 
-static void add_change(struct key_comparison *k, const struct state_fact *old, const char *value,
-                       uint64_t members)
+static void add_unexplained(struct key_comparison *k, struct state_change change)
 {
     struct state_comparison *c = k->c;
     const struct scenario *s = c->journal->s;
-    if (is_explained(k, old->name, old, value)) {
-        return;
-    }
     if (s->app_count > scenario_tool_count(s)) {
         *PUSH(c, c->result.gaps) = (struct state_gap){
-            TOPIC_KEYS, STATE_CLUSTER, old->name,
+            TOPIC_KEYS, STATE_CLUSTER, change.name,
             text_printf(c->mem, "%s has changed, and an application may have done that",
-                        old->name)};
+                        change.name)};
         return;
     }
-    difference_add(c, (struct state_change){.topic = TOPIC_KEYS,
-                                            .name = old->name,
-                                            .members = members,
-                                            .before = old->value,
-                                            .after = value});
+    difference_add(c, change);
 }
 
-/* A key that has got a lease will expire, and one that has lost its lease will not. */
+static void add_change(struct key_comparison *k, const struct state_fact *old, const char *value,
+                       uint64_t members)
+{
+    if (!is_explained(k, old->name, old, value)) {
+        add_unexplained(k, (struct state_change){.topic = TOPIC_KEYS,
+                                                 .name = old->name,
+                                                 .members = members,
+                                                 .before = old->value,
+                                                 .after = value});
+    }
+}
+
+/* A key that has got a lease will expire, one that has lost its lease will not, and its owner does
+ * not renew another lease. During the upgrade of a chart, a pod may register itself anew. */
 static void compare_leases(struct key_comparison *k, const struct state_fact *old,
                            const struct state_fact *new)
 {
-    if ((old->lease == 0) != (new->lease == 0) && difference_are_equal(old->value, new->value) &&
-        map_get(&k->puts, fact_hash(new->name, new->value)) == NULL) {
-        add_change(k, old,
-                   text_printf(k->c->mem, "%s %s", new->value,
-                               new->lease != 0 ? "with a lease" : "without its lease"),
-                   0);
+    const bool has_both = old->lease != 0 && new->lease != 0;
+    if (old->lease == new->lease || (has_both && !k->c->journal->s->runbook) ||
+        !difference_are_equal(old->value, new->value) ||
+        map_get(&k->puts, fact_hash(new->name, new->value)) != NULL) {
+        return;
     }
+    const char *gained = has_both ? "with another lease" : "with a lease";
+    const char *after =
+        text_printf(k->c->mem, "%s %s", new->value, new->lease != 0 ? gained : "without its lease");
+    add_unexplained(k, (struct state_change){.topic = TOPIC_KEYS,
+                                             .name = old->name,
+                                             .before = old->value,
+                                             .after = after,
+                                             .is_of_lease = true});
 }
 
 /* `facts` are those of the key afterwards: first of the members that differ, then of the cluster.

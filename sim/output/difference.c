@@ -93,6 +93,10 @@ static void add_change(const struct journal *journal, const struct state_change 
     if (change->side_effect == SIDE_NEW_KEYS) {
         json_key_u64(j, "count", change->count);
     }
+    if (change->topic == TOPIC_CERTIFICATES) {
+        add_text(j, "lost_names", change->lost_hosts);
+        add_text(j, "gained_names", change->new_hosts);
+    }
     json_object_end(j);
 }
 

@@ -200,6 +200,10 @@ static void add_certificate(struct block *b, const struct state_change *change)
     }
     ADD_LINE(b, "certificate (%s) on %s: %s -> %s", buf_cstr(&uses), names(b, change->members),
              value_words(b, change->before), value_words(b, change->after));
+    if (change->lost_hosts != NULL || change->new_hosts != NULL) {
+        ADD_LINE(b, "its names on %s: lost %s; gained %s", names(b, change->members),
+                 value_words(b, change->lost_hosts), value_words(b, change->new_hosts));
+    }
 }
 
 /* Keys and backups ------------------------------------------------------------------------------*/
@@ -224,8 +228,10 @@ static void add_items(struct block *b, enum state_topic topic)
     const bool are_keys = topic == TOPIC_KEYS;
     struct name_list gone = {.text.mem = b->journal->mem};
     struct name_list other = {.text.mem = b->journal->mem};
+    struct name_list leased = {.text.mem = b->journal->mem};
     ARRAY_EACH (change, b->difference->changes) {
-        struct name_list *list = change->after == NULL ? &gone : &other;
+        struct name_list *kept = change->is_of_lease ? &leased : &other;
+        struct name_list *list = change->after == NULL ? &gone : kept;
         if (change->topic != topic || change->side_effect != SIDE_NONE) {
             continue;
         }
@@ -237,6 +243,7 @@ static void add_items(struct block *b, enum state_topic topic)
     }
     add_list(b, &gone, are_keys ? "key" : "backup", are_keys ? "deleted" : "gone or unusable");
     add_list(b, &other, are_keys ? "key" : "backup", are_keys ? "with another value" : "replaced");
+    add_list(b, &leased, "key", "with a lease gained, lost or changed");
 }
 
 /* The blocks ------------------------------------------------------------------------------------*/
@@ -327,29 +334,31 @@ static const struct state_fact *shared_setting(const struct block *b, const char
     return first;
 }
 
-/* Adds the settings in which the new members differ from all others. In a new cluster, those are
- * the settings that all members were given. */
-static void add_settings_of_new_members(struct block *b)
+/* Adds the settings that all members of a first cluster were given. */
+static void add_first_settings(struct block *b)
 {
-    const uint64_t others = b->before->members & b->after->members;
-    const uint64_t joined = b->after->members & ~others;
     struct buf text = {.mem = b->journal->mem};
     ARRAY_EACH (fact, b->after->facts) {
-        if (fact->topic != TOPIC_SETTINGS || fact != shared_setting(b, fact->name, joined) ||
-            strcmp(fact->name, "name") == 0 || text_ends_with(fact->name, "-urls")) {
-            continue;
-        }
-        const struct state_fact *theirs = shared_setting(b, fact->name, others);
-        const bool is_unlike =
-            theirs != NULL && theirs->unadded == NULL && !same_text(theirs->value, fact->value);
-        if (others != 0 ? is_unlike : !fact->is_default) {
+        if (fact->topic == TOPIC_SETTINGS && !fact->is_default &&
+            fact == shared_setting(b, fact->name, b->after->members) &&
+            strcmp(fact->name, "name") != 0 && !text_ends_with(fact->name, "-urls")) {
             buf_printf(&text, "%s%s=%s", text_comma(text.len), fact->name,
                        value_words(b, fact->value));
         }
     }
     if (text.len > 0) {
-        ADD_LINE(b, "settings of %s%s: %s", names(b, joined),
-                 others != 0 ? " that differ from the other members'" : "", buf_cstr(&text));
+        ADD_LINE(b, "settings of %s: %s", names(b, b->after->members), buf_cstr(&text));
+    }
+}
+
+static void add_settings_of_new_members(struct block *b)
+{
+    if ((b->before->members & b->after->members) == 0) {
+        add_first_settings(b);
+    }
+    const struct unlike_facts unlike = unlike_facts_of(b->journal, b->before, b->after);
+    ARRAY_EACH (fact, unlike.facts) {
+        ADD_LINE(b, "%s is %s", fact->name, fact->values);
     }
 }
 
@@ -405,6 +414,11 @@ void difference_write_lines(const struct run_differences *d, struct buf *out)
     struct block rebooted = {d->journal,   &d->states->after, &d->states->rebooted,
                              &d->rebooted, "at reboot",       out};
     add_changes(&made);
+    ARRAY_EACH (gap, made.after->gaps) {
+        if (state_gap_is_of_auth(gap)) {
+            add_line(&made, "users, roles or authentication");
+        }
+    }
     if (*made.label != '\0') {
         add_line(&made, d->made.gaps.count > 0 ? "nothing that could be read" : "nothing");
     }

@@ -46,12 +46,22 @@ static bool only_backs_up(const struct journal *journal)
     return true;
 }
 
-/* True if the next boot of its machine removes the file. */
+/* True if the next boot of a machine removes what is at this path. */
+static bool is_volatile_path(const char *path)
+{
+    static const char *const directories[] = {"/tmp", "/run", "/dev/shm"};
+    for (size_t i = 0; i < COUNT(directories); i++) {
+        const size_t len = strlen(directories[i]);
+        if (strncmp(path, directories[i], len) == 0 && (path[len] == '/' || path[len] == '\0')) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_volatile(const struct left_file *file)
 {
-    const struct slice path = slice_str(file->path);
-    return slice_starts_with(path, "/tmp/") || slice_starts_with(path, "/run/") ||
-           slice_starts_with(path, "/dev/shm/");
+    return is_volatile_path(file->path);
 }
 
 /* True if the file is a copy of a member's database, and no snapshot or restore. */
@@ -228,12 +238,19 @@ static void accept(struct journal *journal)
     }
 }
 
+/* The operator's machine is not rebooted, so an effect may ask for a volatile path there. */
+static bool lasts_as_named(const struct left_file *file, const struct backup_place *place)
+{
+    return !is_volatile(file) ||
+           (!is_lost_in_reboots(file) && place->path != NULL && is_volatile_path(place->path));
+}
+
 /* Checks a backup that the effect names at `place`. With NULL, it is one that the key `backup`
  * requires, or the runbook's only work. */
 static void require(struct journal *journal, const struct backup_place *place)
 {
     const struct best_file best = find_best(journal, place);
-    if (best.grade != GRADE_GOOD || (place != NULL && is_lost_in_reboots(best.file))) {
+    if (best.grade != GRADE_GOOD || (place != NULL && !lasts_as_named(best.file, place))) {
         fail(journal, &best, place);
         return;
     }

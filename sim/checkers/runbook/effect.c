@@ -57,6 +57,16 @@ static const char *advice_to_name(const struct comparison *c, const struct findi
                    ? "only the effect `backup` lets a runbook delete an older one"
                    : "check the address, or give the machine to --spares";
     }
+    const struct state_fact *old =
+        f->members != 0 ? state_find(c->before, f->topic, f->fact, first_member(f->members)) : NULL;
+    if (old != NULL && old->unadded != NULL &&
+        strcmp(old->unadded, value_in_words(journal, state_value(c->after, f->topic, f->fact,
+                                                                 old->member))) == 0) {
+        return text_printf(journal->mem,
+                           "Quorate has added the old value, so if your cluster lacks it, add\n"
+                           "  --flag %s=%s",
+                           f->fact, old->unadded);
+    }
     if (additions_miss(c, f) != 0) {
         return f->topic == TOPIC_VERSIONS
                    ? "only if the members are meant to run different versions, name `version=3.*`"
@@ -93,8 +103,7 @@ static void report(struct journal *journal, const struct comparison *c, const st
 static void add_gaps(const struct comparison *c, const char *when, struct text_list *reasons)
 {
     ARRAY_EACH (gap, c->gaps) {
-        const bool is_of_auth =
-            gap->topic == TOPIC_SETTINGS && gap->name != NULL && strcmp(gap->name, STATE_AUTH) == 0;
+        const bool is_of_auth = state_gap_is_of_auth(gap);
         const char *why = text_printf(c->journal->mem, "%s%s", gap->why,
                                       is_of_auth ? " (if that is meant, name `auth=any`)" : "");
         const char *reason = text_printf(c->journal->mem, "%s%s", when, why);

@@ -24,7 +24,7 @@ static struct text_list first_texts(const struct journal *journal)
     }
     const struct state_gap *gap =
         state_find_gap(&states->after, TOPIC_SETTINGS, STATE_AUTH, STATE_CLUSTER);
-    if (gap != NULL) {
+    if (gap != NULL && states->before.members != 0) {
         text_list_add(&texts, "auth=any", mem);
     }
     const char *place = backup_place_left(journal);

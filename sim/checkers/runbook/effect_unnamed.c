@@ -231,9 +231,13 @@ static uint64_t unexplained(const struct comparison *c, const struct state_chang
         (change->topic == TOPIC_CERTIFICATES && follows_tls_setting(e, change))) {
         return 0;
     }
-    /* A new member on the machine of an old one has its own settings, as any new member. */
-    const uint64_t named = e->voters != 0 ? UINT64_MAX : e->added | e->learners;
-    uint64_t members = change->members & ~(named & members_added_again(c->journal, c->after));
+    uint64_t members = change->members;
+    /* A member that is named as replaced on its machine has its own settings and certificates, as
+     * any new member. Clients and peers still rely on its URLs and CAs. */
+    if (change->topic != TOPIC_MEMBERS &&
+        !(change->topic == TOPIC_CERTIFICATES && text_ends_with(change->name, "-ca"))) {
+        members &= ~((e->added | e->learners) & members_added_again(c->journal, c->after));
+    }
     for (uint64_t rest = members; rest != 0; rest &= rest - 1) {
         members &= urls_follow_effect(c, change, first_member(rest)) ? ~(rest & -rest) : UINT64_MAX;
     }
@@ -388,7 +392,9 @@ void effect_compare_unnamed(struct comparison *c, const struct difference *diffe
     bool knows_members = true;
     ARRAY_EACH (gap, difference->gaps) {
         knows_members &= gap->topic != TOPIC_MEMBERS || gap->member != STATE_CLUSTER;
-        if (!is_named(c->effect, gap->topic, gap->name)) {
+        /* The users of a first cluster are as new as its keys. */
+        if (!is_named(c->effect, gap->topic, gap->name) &&
+            !(state_gap_is_of_auth(gap) && c->before->members == 0)) {
             *PUSH(c->journal, c->gaps) = *gap;
         }
     }

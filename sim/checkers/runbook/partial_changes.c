@@ -1,4 +1,6 @@
-/* Warns of changes that have reached only some members, and of settings that have reached none. */
+/* Warns of changes that have reached only some members, of settings that have reached none, and of
+ * members that no longer suit the others or their clients. */
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 #include "journal/difference.h"
@@ -52,12 +54,12 @@ static const char *fact_words(struct journal *journal, const struct state_change
     return change->name;
 }
 
-static void warn_of_partial_changes(struct journal *journal, const struct cluster_states *states)
+static void warn_of_partial_changes(struct journal *journal, const struct cluster_states *states,
+                                    const struct difference *difference)
 {
-    const struct difference difference = difference_of(journal, &states->before, &states->after);
-    const struct state_change *end = difference.changes.items + difference.changes.count;
+    const struct state_change *end = difference->changes.items + difference->changes.count;
     ARRAY(struct partial_change) partials = {0};
-    for (const struct state_change *first = difference.changes.items, *next; first < end;
+    for (const struct state_change *first = difference->changes.items, *next; first < end;
          first = next) {
         uint64_t changed = 0;
         uint64_t behind = 0;
@@ -130,11 +132,69 @@ static void warn_of_ignored_settings(struct journal *journal, const struct clust
     }
 }
 
+static void warn_of_unlike_members(struct journal *journal, const struct cluster_states *states)
+{
+    const struct unlike_facts unlike = unlike_facts_of(journal, &states->before, &states->after);
+    ARRAY_EACH (fact, unlike.facts) {
+        if (!fact->is_path) {
+            warn_of(journal,
+                    text_printf(journal->mem, "a new member differs from the others: %s is %s",
+                                fact->name, fact->values));
+        }
+    }
+}
+
+static bool is_url_of(struct mem *mem, const char *url, const struct member_spec *machine)
+{
+    const char *const hosts[] = {machine->host, machine->dns_name, machine->name};
+    bool is_found = false;
+    for (size_t i = 0; i < COUNT(hosts); i++) {
+        is_found |= hosts[i] != NULL && strstr(url, text_printf(mem, "//%s:", hosts[i])) != NULL;
+    }
+    return is_found;
+}
+
+static void warn_of_foreign_urls(struct journal *journal, const struct state_change *change)
+{
+    for (struct slice rest = slice_str(change->after); rest.len > 0;) {
+        const char *url = text_copy_slice(journal->mem, slice_cut(&rest, ','));
+        uint64_t owners = 0;
+        for (size_t i = 0; i < journal->member_count; i++) {
+            owners |= is_url_of(journal->mem, url, journal->members[i].spec) ? bit(i) : 0;
+        }
+        if (owners != 0 && (change->members & ~owners) != 0) {
+            warn_of(journal, text_printf(journal->mem, "%s of %s has %s, which is a URL of %s",
+                                         change->name, names_of(journal, change->members & ~owners),
+                                         url, names_of(journal, owners)));
+        }
+    }
+}
+
+static void warn_of_addresses(struct journal *journal, const struct difference *difference)
+{
+    ARRAY_EACH (change, difference->changes) {
+        if (change->topic == TOPIC_SETTINGS && change->after != NULL &&
+            (strcmp(change->name, "advertise-client-urls") == 0 ||
+             strcmp(change->name, "initial-advertise-peer-urls") == 0)) {
+            warn_of_foreign_urls(journal, change);
+        }
+        if (change->lost_hosts != NULL) {
+            warn_of(journal, text_printf(journal->mem,
+                                         "a new certificate of %s lacks names of the old one: %s",
+                                         names_of(journal, change->members), change->lost_hosts));
+        }
+    }
+}
+
 void check_partial_changes(struct journal *journal)
 {
     const struct cluster_states *states = journal->runbook->states;
     if (states != NULL && states->before.is_taken && states->after.is_taken) {
-        warn_of_partial_changes(journal, states);
+        const struct difference difference =
+            difference_of(journal, &states->before, &states->after);
+        warn_of_partial_changes(journal, states, &difference);
         warn_of_ignored_settings(journal, states);
+        warn_of_unlike_members(journal, states);
+        warn_of_addresses(journal, &difference);
     }
 }

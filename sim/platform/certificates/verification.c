@@ -2,6 +2,8 @@
  * subject of its CA. */
 #include "certificates/verification.h"
 
+#include <arpa/inet.h>
+#include <ctype.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -112,6 +114,32 @@ void certificate_describe(const struct certificate_file *file, bool is_bundle, s
             describe(sorted[i], out);
         }
     }
+}
+
+void certificate_list_hosts(const struct certificate_file *file, struct buf *out)
+{
+    GENERAL_NAMES *names =
+        file->count > 0 ? X509_get_ext_d2i(file->items[0], NID_subject_alt_name, NULL, NULL) : NULL;
+    const char *comma = "";
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        int type = 0;
+        const ASN1_STRING *value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names, i), &type);
+        if (type != GEN_DNS && type != GEN_IPADD) {
+            continue;
+        }
+        const unsigned char *bytes = ASN1_STRING_get0_data(value);
+        const int len = ASN1_STRING_length(value);
+        char address[INET6_ADDRSTRLEN] = "";
+        if (type == GEN_IPADD && (len == 4 || len == 16)) {
+            (void)inet_ntop(len == 4 ? AF_INET : AF_INET6, bytes, address, sizeof(address));
+        }
+        buf_printf(out, "%s%s", comma, address);
+        for (int k = 0; type == GEN_DNS && k < len; k++) {
+            buf_add_u8(out, (uint8_t)tolower(bytes[k]));
+        }
+        comma = ",";
+    }
+    GENERAL_NAMES_free(names);
 }
 
 static enum certificate_flaw check_time(const X509 *cert, int64_t now,

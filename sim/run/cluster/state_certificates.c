@@ -12,15 +12,20 @@ static void add_file(struct state_reading *r, const struct member *m, const char
 {
     struct buf text = {.mem = r->mem};
     struct buf words = {.mem = r->mem};
+    struct buf hosts = {.mem = r->mem};
     if (loaded == NULL && task_read_file(m->node, path, &text) != 0) {
         buf_clear(&text);
     }
     struct certificate_file *file =
         certificate_file_new(buf_slice(loaded != NULL ? loaded : &text), r->mem);
     certificate_describe(file, is_ca, &words);
+    certificate_list_hosts(file, &hosts);
     certificate_file_free(file);
     if (words.len > 0) {
-        reading_add_fact(r, TOPIC_CERTIFICATES, m->index, name, buf_cstr(&words));
+        reading_add_fact(r, TOPIC_CERTIFICATES, m->index, name, buf_cstr(&words))->hosts =
+            is_ca
+                ? NULL
+                : journal_shared(r->journal, slice_str(state_key_text(r->mem, buf_slice(&hosts))));
     } else {
         reading_add_gap(r, TOPIC_CERTIFICATES, m->index, name,
                         text_printf(r->mem, "%s can read no certificate in %s", m->spec->name,

@@ -20,6 +20,7 @@ struct settings_reading {
     const struct given_start *start;
     int version;
     ARRAY(struct flag) given; /* those that etcd has taken, in the normal form */
+    size_t stated;            /* the number of them that are not only from its log */
 };
 
 /* Returns NULL if the setting was not given. */
@@ -290,6 +291,8 @@ static void add_facts(struct settings_reading *s)
         const char *value = value_in_force(s, setting, fallback);
         struct state_fact *fact = reading_add_fact(s->r, TOPIC_SETTINGS, s->m->index, name, value);
         fact->is_default = strcmp(value, fallback) == 0;
+        fact->is_given =
+            flag_value_or(&(struct flag_list){s->given.items, s->stated}, name, NULL) != NULL;
         fact->unadded = fact->is_default ? NULL : unadded(s, &added, name, value);
     }
     /* A later etcd has flags that the table lacks. */
@@ -311,6 +314,7 @@ void reading_add_settings(struct state_reading *r, struct member *m)
                                  .version = etcd_version_number(member_server(m)->version)};
     take_options(&s);
     if (s.start->file_text == NULL || take_file(&s)) {
+        s.stated = s.given.count;
         take_logged(&s);
         add_facts(&s);
     }

@@ -266,7 +266,7 @@ static void find_beginning(struct state_reading *r)
 static void note_auth_change(struct state_reading *r)
 {
     const struct runbook_record *record = r->journal->runbook;
-    for (size_t i = 0; i < record->commands.count && record->states->before.members != 0; i++) {
+    for (size_t i = 0; i < record->commands.count; i++) {
         ARRAY_EACH (change, record->commands.items[i].changes) {
             if (change->is_of_auth) {
                 reading_add_gap(r, TOPIC_SETTINGS, STATE_CLUSTER, STATE_AUTH,

@@ -62,6 +62,11 @@ class Settings(Case):
     def test_a_change_that_only_the_reboot_loads_is_one_too(self):
         self.assert_unmet(on("n1", RAISE), ("--members=1", "--effect=none"), "quota-backend-bytes", "after a reboot")
 
+    def test_a_flag_that_quorate_adds_may_be_left_out_but_not_overridden(self):
+        words = *ALONE, "--effect=none"
+        self.assert_passes(on("n1", "sed -i /PRE_VOTE/d /etc/default/etcd", RESTART), *words)
+        self.assert_unmet(on("n1", setting("PRE_VOTE=false"), RESTART), words, "pre-vote", "from true to false")
+
     def test_a_script_that_changes_nothing_fails(self):
         self.assert_unmet("true", ("--members=1", QUOTA), "quota-backend-bytes", "no command has changed a file on n1")
 
@@ -88,7 +93,8 @@ class Unobserved(Case):
         script = "etcdctl user add app:secret"
         self.assert_undecided(script, (*ALONE, "--effect=none"), "command 1 adds a user")
         self.assertEqual(self.json_table(script, "--faults=none", *ALONE)["suggested_effect"]["options"], "--effect auth=any")
-        self.assert_passes(script, *ALONE, "--effect=auth=any")
+        said = self.table(script, "--faults=none", *ALONE, "--effect=auth=any")
+        self.assertRegex(said, "(?s)changed +users, roles or authentication.*1 case: 1 ok")
 
     def test_a_setting_of_a_process_without_a_unit_may_not_outlast_a_reboot(self):
         script = on("n1", "systemctl stop etcd", "set -a", ". /etc/default/etcd", "ETCD_DATA_DIR=/var/lib/etcd/default",
@@ -130,6 +136,20 @@ class Travels(Case):
         self.assertIn("only a runbook has an effect", self.refusal("run", "leader-crash", "--effect=none"))
         self.write("quorate.yaml", "tests:\n  t: {runbook: 'true', effect: {add: n4, remove: n9}}\n")
         self.assertRegex(self.refusal("test", "--list"), r"(?s)quorate.yaml:2:50.*names \"n9\".* n1, n2, n3, n4;")
+
+    def test_a_slip_of_the_pen_means_nothing_else(self):
+        for effect, text in (("{}", "would check nothing"), ("[]", "would check nothing"), ("{backup: yes}", "takes true, PATH"),
+                             ("{version:3.5}", "write `version: 3.5`"), ("{add: n4, n5}", "a list needs brackets")):
+            self.write("quorate.yaml", f"tests:\n  t: {{runbook: 'true', effect: {effect}}}\n")
+            self.assertIn(text, " ".join(self.refusal("test", "--list").split()))
+        self.assertIn("put a comma before it", self.refusal("runbook", "--effect", "remove=n3", "add=n4", "--", "true"))
+
+    def test_a_failed_table_states_its_effect_and_a_suite_that_it_has_none(self):
+        said = self.table("true", "--faults=none", "--members=1", "--effect=certificates=renewed", code=UNMET)
+        self.assertRegex(said, "effect +{certificates: renewed}")
+        self.assertIn("begins without TLS", said)
+        self.write("quorate.yaml", "tests:\n  t: {runbook: etcdctl put a 1, members: 1, faults: none}\n")
+        self.assertIn("1 ok; without `effect`", self.quorate("test", "--jobs=1"))
 
 
 class Causes(Case):
@@ -238,8 +258,43 @@ class Members(Case):
                              fingerprint)
 
 
+class NewMembers(Case):
+    LOST = "--from=lost-member", f"--known={PROMOTION_BUG}"
+    REPLACED = "--effect=remove=n3,add=n3"
+
+    @staticmethod
+    def rebuild(line):
+        return f"""export ETCDCTL_ENDPOINTS=n1:2379; sleep 6
+            etcdctl member remove $(etcdctl member list | grep n3 | cut -d, -f1); sleep 6
+            etcdctl member add n3 --peer-urls http://10.0.0.3:2380
+            """ + on("n3", setting("INITIAL_CLUSTER_STATE=existing"), setting(line), RESTART)
+
+    def test_a_rebuilt_member_may_have_other_settings_only_if_it_is_named(self):
+        script = self.rebuild("MAX_WALS=9")
+        self.assert_unmet(script, (*self.LOST, "--effect=voters=3"), "max-wals", "from 5 to 9 on n3")
+        self.assertIn("a change has reached n3, but not n1, n2: max-wals", self.once(script, *self.LOST, self.REPLACED)["warnings"])
+
+    def test_a_rebuilt_member_keeps_its_urls(self):
+        script = self.rebuild("ADVERTISE_CLIENT_URLS=http://10.0.0.1:2379")
+        self.assert_unmet(script, (*self.LOST, self.REPLACED), "client-urls", "to http://10.0.0.1:2379 on n3")
+        self.assertIn("advertise-client-urls of n3 has http://10.0.0.1:2379, which is a URL of n1",
+                      self.once(script, *self.LOST)["warnings"])
+
+    def test_a_new_member_without_a_setting_of_the_others_gets_a_warning(self):
+        self.assertEqual(self.once(LEARN, *SPARE, "--flag=max-wals=9", "--effect=learner=n2")["warnings"],
+                         ["a new member differs from the others: max-wals is 9 on n1 and 5 on n2"])
+
+    def test_the_members_of_a_first_cluster_are_compared_with_each_other(self):
+        first = setting("INITIAL_CLUSTER=n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380")
+        start = "systemctl enable etcd; systemctl start --no-block etcd"
+        script = on("n1", first, setting("MAX_WALS=9"), start) + on("n2", first, start) + "sleep 5; etcdctl role add app"
+        said = self.table(script, "--faults=none", "--from=empty", "--members=2", "--provisioned", "--effect=voters=2")
+        self.assertIn("nothing else but users and roles", " ".join(said.split()))
+        self.assertRegex(said, "(?s) max-wals is 9 on n1 and 5 on n2.*differs from the others: max-wals.*1 with a warning")
+
+
 class Certificates(Case):
-    RENEW = f"{OPENSSL}issue /etc/tls {ALL_ADDRESSES}\n"
+    RENEW = f"{OPENSSL}issue /etc/tls {ALL_ADDRESSES},DNS:localhost,DNS:n1,DNS:n2,DNS:n3\n"
 
     def test_each_member_needs_new_ones_at_the_paths_that_it_reads(self):
         words = "--tls", "--effect=certificates=renewed"
@@ -248,6 +303,11 @@ class Certificates(Case):
         self.assert_unmet(self.RENEW + "scp cert.pem key.pem n1:/etc/", (*words, "--members=1"), "certificates",
                           "cert-file is /etc/tls/cert.pem")
         self.assert_unmet("etcdctl put a 1", (words[1], "--members=1"), "certificates", "--tls")
+
+    def test_a_lost_name_is_shown_and_gets_a_warning(self):
+        script = f"{OPENSSL}issue /etc/tls IP:10.0.0.1,IP:127.0.0.1,DNS:Other\nscp cert.pem key.pem n1:/etc/tls/"
+        said = self.table(script, "--faults=none", "--members=1", "--tls", "--effect=certificates=renewed")
+        self.assertRegex(" ".join(said.split()), "lost [^;]*localhost[^;]*; gained other .*lacks names of the old one")
 
     def test_the_listeners_and_paths_follow_when_clients_get_tls(self):
         script = f"{OPENSSL}new_ca ca; issue ca {ALL_ADDRESSES}{CLIENT_TLS}"
@@ -285,6 +345,12 @@ class Data(Case):
         words = "--members=1", "--effect=backup=true"
         self.assert_unmet(f"ssh n1 {SAVE} /tmp/etcd.db", words, "backup", "a reboot removes /tmp/etcd.db")
         self.assert_unmet("etcdctl snapshot save b.db; etcdctl put a 1", words[1:], "backup", "no complete snapshot")
+
+    def test_the_operator_may_keep_a_backup_in_tmp_only_by_naming_that(self):
+        script = f"{SAVE} /tmp/etcd.db"
+        for place in "true", "operator:", "/":
+            self.assert_unmet(script, ("--members=1", f"--effect=backup={place}"), "backup", "a reboot removes /tmp/etcd.db")
+        self.assertIn("a reboot removes", self.once(script, "--members=1", "--effect=backup=/tmp")["warnings"][0])
 
     def test_the_backup_of_a_start_state_is_not_fresh(self):
         for name in "careful.sh", "restore-careful.sh":

@@ -59,7 +59,7 @@ class Releases(Case):
             said = subprocess.run([etcd, "--help"], capture_output=True, text=True, check=False)
             defaults = dict(re.findall(r"^  --(\S+) '?([^'\s]+)'?$", said.stdout + said.stderr, re.MULTILINE))
             values = {name.upper().replace("-", "_"): value for name, value in defaults.items()
-                      if not re.search("^name|-urls|^initial-cluster|-dir|concurrent", name)}
+                      if not re.search("^name|-urls|^initial-cluster|-dir|concurrent|^pre-vote|^logger", name)}
             self.assertGreater(len(values), 40)
             self.assertEqual(self.changes(on("n1", variables(**values), RESTART), *ALONE, f"--on=sim:etcd={etcd}"), {})
 

@@ -43,8 +43,10 @@ struct state_fact {
      * cluster, and one for each member that differs from that; NULL: that member lacks the key. */
     const char *value;
     bool is_default; /* of a setting that has the value which it would have if it were not set */
+    bool is_given;   /* of a setting that a flag, a variable or the configuration file has */
     /* Of a setting that Quorate has added to the initial members: the default; else NULL. */
     const char *unadded;
+    const char *hosts;   /* the names and addresses in a member's own certificate, with commas */
     int64_t lease;       /* of a key; 0: none */
     int64_t lease_ttl_s; /* 0: not known */
 };
@@ -113,6 +115,7 @@ const struct state_fact *state_find(const struct cluster_state *state, enum stat
 /* Returns the gap that hides this fact; NULL: there is none. */
 const struct state_gap *state_find_gap(const struct cluster_state *state, enum state_topic topic,
                                        const char *name, size_t member);
+bool state_gap_is_of_auth(const struct state_gap *gap);
 /* Returns a value of a setting as the user has written it, in the form that the member's fact would
  * have: "60m" and "1h" give the same text. A value that etcd would refuse is returned as it is. */
 const char *state_normal_setting(struct mem *mem, const struct cluster_state *state, size_t member,

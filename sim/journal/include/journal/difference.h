@@ -25,7 +25,12 @@ struct state_change {
     const char *before; /* NULL: there was none */
     const char *after;  /* NULL: there is none; of a revision that went back: where it began */
     enum side_effect side_effect;
-    size_t count; /* of SIDE_NEW_KEYS */
+    size_t count;     /* of SIDE_NEW_KEYS */
+    bool is_of_lease; /* only the lease of the key differs, and `after` says how */
+    /* Of a certificate that replaces another one: the hosts for which only the old one is valid,
+     * and only the new one. NULL: there are none. */
+    const char *lost_hosts;
+    const char *new_hosts;
 };
 
 struct difference {
@@ -37,5 +42,22 @@ struct difference {
 /* Both states have to be taken. The result lives as long as the journal. */
 struct difference difference_of(const struct journal *journal, const struct cluster_state *before,
                                 const struct cluster_state *after);
+
+/* A version or setting in which new members differ from the one value of all older members, or in a
+ * first cluster from each other. */
+struct unlike_fact {
+    const char *name;
+    const char *values; /* such as "5 on n1, n2 and 9 on n4" */
+    bool is_path;       /* each member may well have its own */
+};
+
+struct unlike_facts {
+    ARRAY(struct unlike_fact) facts;
+};
+
+/* unlike_members.c: leaves out the members' own names and URLs. */
+struct unlike_facts unlike_facts_of(const struct journal *journal,
+                                    const struct cluster_state *before,
+                                    const struct cluster_state *after);
 
 #endif

@@ -18,7 +18,7 @@ static struct cluster_state after;
 static int setup(void **state)
 {
     static const struct system system;
-    static const struct scenario scenario = {.name = "s"};
+    static const struct scenario scenario = {.name = "s", .runbook = true};
     (void)state;
     pool = mem_pool_new(1 << 26, -1);
     journal = journal_new(mem_pool_mem(pool), &system);
@@ -100,6 +100,31 @@ static void test_a_key_may_go_only_with_a_lease_that_can_have_expired(void **sta
     assert_string_equal(changes[1].name, "revoked");
 }
 
+static void test_a_key_has_to_keep_its_lease(void **state)
+{
+    static const char *const names[] = {"gained", "kept", "lost", "moved"};
+    static const int64_t leases[][2] = {{0, 1}, {1, 1}, {1, 0}, {1, 2}};
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        add(&before, TOPIC_KEYS, STATE_CLUSTER, names[i], "1")->lease = leases[i][0];
+        add(&after, TOPIC_KEYS, STATE_CLUSTER, names[i], "1")->lease = leases[i][1];
+    }
+    const struct state_change *changes = compare(3).changes.items;
+    assert_string_equal(changes[0].after, "1 with a lease");
+    assert_string_equal(changes[1].after, "1 without its lease");
+    assert_string_equal(changes[2].after, "1 with another lease");
+}
+
+static void test_a_wildcard_keeps_only_the_names_that_it_covers(void **state)
+{
+    (void)state;
+    add(&before, TOPIC_CERTIFICATES, 0, "peer", "old")->hosts = "a.example,b.a.example,10.0.0.1";
+    add(&after, TOPIC_CERTIFICATES, 0, "peer", "new")->hosts = "10.0.0.1,*.example";
+    const struct state_change *change = compare(1).changes.items;
+    assert_string_equal(change->lost_hosts, "b.a.example");
+    assert_string_equal(change->new_hosts, "*.example");
+}
+
 static void test_a_gap_hides_only_its_member(void **state)
 {
     (void)state;
@@ -162,6 +187,8 @@ int main(void)
         TEST(test_a_key_that_only_one_member_lacks_is_a_change_of_that_member),
         TEST(test_a_member_that_has_lacked_a_key_has_not_lost_it_again),
         TEST(test_a_key_may_go_only_with_a_lease_that_can_have_expired),
+        TEST(test_a_key_has_to_keep_its_lease),
+        TEST(test_a_wildcard_keeps_only_the_names_that_it_covers),
         TEST(test_a_gap_hides_only_its_member),
         TEST(test_another_default_is_a_side_effect_only_of_another_version),
         TEST(test_a_new_id_is_a_repair_only_of_a_damaged_member),

@@ -16,7 +16,7 @@ static bool is_to_own_member(const struct simulated *sim, const struct native_co
     for (size_t i = 0; i < sim->platform.tasks.count; i++) {
         const struct simulated_task *t = (const void *)sim->platform.tasks.items[i];
         if (t->task.machine == app_task_of(sim, c)->task.machine &&
-            (t->client_port == c->remote_port || t->first_client_port == c->remote_port)) {
+            port_list_has(&t->client_ports, c->remote_port)) {
             return true;
         }
     }

@@ -59,6 +59,20 @@ struct signs {
     term_t term;    /* the highest of their senders */
 };
 
+struct port_list {
+    ARRAY(uint16_t) all;
+};
+
+static inline bool port_list_has(const struct port_list *ports, uint16_t port)
+{
+    for (size_t i = 0; i < ports->all.count; i++) {
+        if (ports->all.items[i] == port) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct simulated_task {
     struct task task;
     struct node *node;
@@ -68,9 +82,9 @@ struct simulated_task {
     struct polled_process polled;
     struct task *poller; /* NULL: the task was never such a member */
     struct signs signs;
-    uint16_t client_port;       /* without TLS */
-    uint16_t first_client_port; /* the same, unless one with TLS comes before it */
-    uint16_t peer_port;
+    uint16_t client_port;          /* the one without TLS that polls use */
+    struct port_list client_ports; /* of all listeners of its last process */
+    struct port_list peer_ports;
     void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
     void (*synced)(struct observer *observer);
     void (*stream)(struct observer *observer, member_id_t to, bool open);

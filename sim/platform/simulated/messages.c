@@ -40,17 +40,31 @@ static struct simulated_task *member_of(const struct simulated *sim,
     return (void *)sim->platform.tasks.items[node_number(c->node) - 1];
 }
 
-/* False for a connection of a client, also of the member's own JSON gateway. */
+/* Returns the member whose machine has this address; NULL: none. */
+static const struct simulated_task *member_at(const struct simulated *sim, const char *address)
+{
+    for (size_t i = 0; i < sim->platform.tasks.count; i++) {
+        const struct simulated_task *t = (const void *)sim->platform.tasks.items[i];
+        if (t->poller != NULL && strcmp(t->task.machine->address, address) == 0) {
+            return t;
+        }
+    }
+    return NULL;
+}
+
+/* False for a connection of a client, also of the member's own JSON gateway. A connection to an
+ * unknown port counts, because messages that are missed would look like violations of Raft. */
 static bool is_of_peers(struct native_tap *tap, const struct native_connection *c)
 {
-    const struct simulated_task *t = member_of(container_of(tap, struct simulated, tap), c);
+    const struct simulated *sim = container_of(tap, struct simulated, tap);
+    const struct simulated_task *t = member_of(sim, c);
     if (c->accepted) {
-        return c->local_port == t->peer_port;
+        return port_list_has(&t->peer_ports, c->local_port);
     }
-    const bool is_to_itself = strcmp(c->remote_address, t->task.machine->address) == 0;
-    return is_to_itself
-               ? c->remote_port == t->peer_port
-               : c->remote_port != t->client_port && c->remote_port != t->first_client_port;
+    const struct simulated_task *found = member_at(sim, c->remote_address);
+    const struct simulated_task *server = found != NULL ? found : t; /* pods have the same ports */
+    return port_list_has(&server->peer_ports, c->remote_port) ||
+           (found != t && !port_list_has(&server->client_ports, c->remote_port));
 }
 
 /* Returns NULL if the connection is not between peers. */

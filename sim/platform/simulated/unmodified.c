@@ -127,20 +127,30 @@ static bool is_loopback(const struct task *task, const char *host)
            strcmp(host, task->machine->address) != 0;
 }
 
-/* Reads the first URL of a flag that other programs can reach, or else the last. */
+/* Reads the first URL of a flag that other programs can reach without TLS, or else the last. */
 static bool listen_url(const struct task *task, const struct node_start *start, const char *prefix,
-                       bool allows_tls, struct url *url)
+                       struct url *url)
 {
     struct slice urls = flag_value(start, prefix);
     bool valid;
     do {
         valid = url_parse(url_trim(slice_cut(&urls, ',')), url) == 0;
-    } while (valid && urls.len > 0 &&
-             ((url->secure && !allows_tls) || is_loopback(task, url->host)));
+    } while (valid && urls.len > 0 && (url->secure || is_loopback(task, url->host)));
     if (valid && (strcmp(url->host, "0.0.0.0") == 0 || strcmp(url->host, "::") == 0)) {
         fmt(url->host, sizeof(url->host), "%s", task->machine->address);
     }
     return valid;
+}
+
+static void read_ports(struct mem *mem, struct slice urls, struct port_list *ports)
+{
+    ports->all.count = 0;
+    while (urls.len > 0) {
+        struct url url;
+        if (url_parse(url_trim(slice_cut(&urls, ',')), &url) == 0 && !url.local) {
+            *ARRAY_PUSH(mem, ports->all) = url.port;
+        }
+    }
 }
 
 static int64_t election_ns(const struct node_start *start)
@@ -175,14 +185,10 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
     static const struct env_program program = {"poller", begin_poller};
     struct simulated *sim = simulated_of(&t->task);
     struct url client;
-    struct url first;
     struct url peer;
-    struct url raft; /* with TLS, peers use another port than the poller */
     struct url http;
-    if (!listen_url(&t->task, member, "--listen-client-urls=", false, &client) ||
-        !listen_url(&t->task, member, "--listen-client-urls=", true, &first) ||
-        !listen_url(&t->task, member, "--listen-peer-urls=", false, &peer) ||
-        !listen_url(&t->task, member, "--listen-peer-urls=", true, &raft)) {
+    if (!listen_url(&t->task, member, "--listen-client-urls=", &client) ||
+        !listen_url(&t->task, member, "--listen-peer-urls=", &peer)) {
         return; /* the member refuses to start */
     }
     if (is_scripted) {
@@ -201,10 +207,10 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
                                      .never_busy = true};
     int err = node_start(simulated_node(t->poller), &start);
     ASSERT(err == 0);
-    bool has_http = listen_url(&t->task, member, "--listen-client-http-urls=", false, &http);
+    bool has_http = listen_url(&t->task, member, "--listen-client-http-urls=", &http);
     t->client_port = client.port;
-    t->first_client_port = first.port;
-    t->peer_port = raft.port;
+    read_ports(sim->platform.mem, flag_value(member, "--listen-client-urls="), &t->client_ports);
+    read_ports(sim->platform.mem, flag_value(member, "--listen-peer-urls="), &t->peer_ports);
     quiet_begin(t, election_ns(member));
     t->polled.may_be_removed = is_scripted;
     t->polled.wake = wake_poller;

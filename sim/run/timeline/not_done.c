@@ -1,5 +1,6 @@
 /* Lists the steps that were not carried out as written. */
 #include "base/text.h"
+#include "base/url.h"
 #include "impl.h"
 #include "scenario/optional_step.h"
 
@@ -57,6 +58,29 @@ static void list_misses(struct timeline *t, size_t index)
     }
 }
 
+static bool has_port(const struct flag_list *flags, const char *name, uint16_t port)
+{
+    static const struct member_spec nobody;
+    const char *urls = member_flag(&nobody, flags, name);
+    for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
+        struct url url;
+        if (url_parse(url_trim(slice_cut(&rest, ',')), &url) == 0 && url.port == port) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if a script has given the member a listener at this port, with the flag of this name. */
+static bool has_listened_at(const struct member_view *m, const char *name, uint16_t port)
+{
+    bool found = has_port(&m->flags, name, port);
+    for (size_t i = 0; i < m->earlier_flags.count; i++) {
+        found |= has_port(&m->earlier_flags.items[i], name, port);
+    }
+    return found;
+}
+
 /* Names a link fault whose `port` is not the one that members use on its links. Applications and
  * stores choose their own ports. */
 static void list_idle_port(struct timeline *t, size_t index)
@@ -80,6 +104,10 @@ static void list_idle_port(struct timeline *t, size_t index)
     for (size_t i = 0; i < t->s->member_count; i++) {
         is_of_peers |= t->s->members[i].peer_port == port;
         is_of_clients |= t->s->members[i].client_port == port;
+    }
+    for (size_t i = 0; i < t->journal->member_count; i++) {
+        is_of_peers |= has_listened_at(&t->journal->members[i], "listen-peer-urls", port);
+        is_of_clients |= has_listened_at(&t->journal->members[i], "listen-client-urls", port);
     }
     if ((is_of_peers && has_peers) || (is_of_clients && has_clients)) {
         return;

@@ -162,6 +162,27 @@ static bool may_become_expected(const struct journal *journal)
     return false;
 }
 
+static bool descends_from(const struct journal *journal, size_t epoch, size_t ancestor)
+{
+    while (epoch > ancestor) {
+        epoch = journal->epochs.items[epoch].parent;
+    }
+    return epoch == ancestor;
+}
+
+/* True if the epoch was bootstrapped on an empty machine, and has never taken the cluster's place:
+ * neither it nor a successor has served beyond localhost, or is the current one. */
+static bool has_stayed_private(const struct journal *journal, size_t index)
+{
+    bool is_private = journal->s->hosts.is_unconfigured &&
+                      journal->epochs.items[index].origin == EPOCH_FOUNDED &&
+                      !descends_from(journal, journal->epoch, index);
+    for (size_t i = 0; i < journal->runbook->open_epochs.count && is_private; i++) {
+        is_private = !descends_from(journal, journal->runbook->open_epochs.items[i], index);
+    }
+    return is_private;
+}
+
 /* Checks what needs no expectation. Returns true if the epoch could have lost writes, and has not.
  */
 static bool check_epoch(struct journal *journal, size_t index)
@@ -175,6 +196,7 @@ static bool check_epoch(struct journal *journal, size_t index)
         return false;
     }
     if (is_expected(journal, index) || may_become_expected(journal) ||
+        has_stayed_private(journal, index) ||
         (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
         return false;
     }

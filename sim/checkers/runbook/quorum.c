@@ -60,6 +60,27 @@ static bool was_safe_when_decided(const struct walk *w, struct cause cause)
                               sample->open);
 }
 
+/* True while a cluster that the runbook creates has served nobody but its own machines, like the
+ * etcd that a package starts on localhost. No client has a quorum to lose until then. */
+static bool is_before_service(const struct walk *w)
+{
+    const struct runbook_opening *opening = &w->journal->runbook->opening;
+    const int64_t now_ns = w->now.sample->time_ns;
+    return w->journal->s->hosts.is_unconfigured &&
+           (opening->listeners == NULL || now_ns < opening->started_ns ||
+            now_ns < opening->seen_ns - facts_view_lag_ns(w->facts));
+}
+
+static const char *with_opening(struct journal *journal, const char *why)
+{
+    const struct runbook_opening *opening = &journal->runbook->opening;
+    const char *line = text_printf(
+        journal->mem, "the cluster was in service: %s had served clients at %s since %ss",
+        journal->members[opening->member].spec->name, printable(journal, opening->listeners),
+        failure_time(journal, opening->seen_ns));
+    return text_printf(journal->mem, "%s\n%s", why, failure_wrapped(journal, line));
+}
+
 static void fail(const struct walk *w, struct cause cause)
 {
     static const struct {
@@ -78,6 +99,9 @@ static void fail(const struct walk *w, struct cause cause)
     }
     struct breach breach = walk_breach(
         w, text_printf(journal->mem, "command %zu", cause_number(journal, cause)), cause.change);
+    if (journal->s->hosts.is_unconfigured) {
+        breach.why = with_opening(journal, breach.why);
+    }
     breach.details = advice;
     breach.place = place != NULL ? place : "exit";
     cause_blame(journal, RULE_RUNBOOK_QUORUM, cause, with_wrong_starts(journal, breach));
@@ -102,6 +126,9 @@ void check_runbook_quorum(const struct facts *facts)
     unsigned blamed = 0; /* the kinds of changes */
     for (struct walk_step step; walk_next(&w, &step);) {
         const struct cause cause = step.cause;
+        if (is_before_service(&w)) {
+            continue;
+        }
         if (cause.change == NULL) {
             if (step.is_lost) {
                 walk_exempt_outage(&w, EXEMPTION_FAULT_OUTAGE);

@@ -146,8 +146,11 @@ static struct cause follow_voters(struct walk *w, const struct quorum_state *bef
     if (config_has(before->config, joined)) {
         return w->subject->cause_of_role(w, CHANGE_PROMOTE, member);
     }
-    /* It can only start after it was added, even if one poll shows both. */
     const struct cause cause = w->subject->cause_of_role(w, CHANGE_ADD_VOTER, member);
+    if (cause.change == NULL && (left != 0 || before->config->voter_count == 0)) {
+        return cause; /* a founder of a new cluster counts at once */
+    }
+    /* It can only start after it was added, even if one poll shows both. */
     w->now.up &= member != SIZE_MAX ? ~bit(member) : UINT64_MAX;
     keep_down(w, member, cause);
     return cause;

@@ -46,6 +46,8 @@ bool member_serves_at(const struct member *m, const char *listeners);
 bool member_serves_only_tls(const struct member *m, const char *listeners);
 /* Sets view->misaddressed and view->deaf_to_clients. */
 void member_note_listeners(struct member *m);
+/* To be called when a process begins to serve clients. Sets runbook_record.opening. */
+void member_note_opening(const struct member *m);
 
 /* join.c */
 /* Gives a new member the settings to join the newest configuration, as an operator does who lists

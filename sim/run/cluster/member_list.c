@@ -10,6 +10,7 @@
 #include "base/url.h"
 #include "cluster/pod_names.h"
 #include "journal/call_parts.h"
+#include "journal/runbook.h"
 #include "platform/pod_network.h"
 #include "scripted.h"
 
@@ -163,6 +164,45 @@ void member_note_listeners(struct member *m)
     /* Until the timeline ends, a script may be between the certificate and its key. */
     view->deaf_to_clients |=
         view->running && view->tls_problem != NULL && m->cluster->journal->phase >= RUN_SETTLING;
+}
+
+static bool is_local(const struct url *url)
+{
+    return url->local || strcmp(url->host, "localhost") == 0 || strcmp(url->host, "::1") == 0 ||
+           slice_starts_with(slice_str(url->host), "127.");
+}
+
+/* True if only programs on the member's own machine can connect to these listeners. */
+static bool are_private(const struct member *m, const char *listeners)
+{
+    for (struct slice rest = slice_str(listeners); rest.len > 0;) {
+        struct url url;
+        if (url_parse(url_trim(slice_cut(&rest, ',')), &url) != 0 || !is_local(&url) ||
+            strcmp(url.host, member_own_address(m)) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void member_note_opening(const struct member *m)
+{
+    struct journal *journal = m->cluster->journal;
+    struct runbook_record *record = journal->runbook;
+    if (journal->s == NULL || !journal->s->hosts.is_unconfigured) {
+        return;
+    }
+    const char *grpc = flag_value_or(&m->view->flags, "listen-client-urls", m->spec->client_url);
+    const char *http = flag_value_or(&m->view->flags, "listen-client-http-urls", "");
+    const char *listeners = are_private(m, grpc) ? http : grpc;
+    if (are_private(m, listeners)) {
+        return;
+    }
+    *PUSH(journal, record->open_epochs) = m->view->epoch;
+    if (record->opening.listeners == NULL) {
+        record->opening =
+            (struct runbook_opening){listeners, m->index, m->started_ns, cluster_now(m->cluster)};
+    }
 }
 
 /* The list --------------------------------------------------------------------------------------*/

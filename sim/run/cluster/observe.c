@@ -280,6 +280,7 @@ const struct invariants_violation *cluster_observe(struct member *m, const struc
     case OBS_PERSISTED: observe_persisted(m, e); break;
     case OBS_PUBLISHED:
         m->view->published = true;
+        member_note_opening(m);
         m->view->wiped = false;
         if (m->published_at == 0) {
             /* m->applied is the index before the entry by which the member published itself,

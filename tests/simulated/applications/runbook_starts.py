@@ -76,6 +76,63 @@ class FurtherBootstraps(Case):
         self.assertEqual(self.once(BOOT + slow, scenario, code=STALLED)["fingerprint"], "settle/no-progress")
 
 
+class Trials(Case):
+    """An etcd that runs on an empty machine before the cluster does."""
+    STOP = "sleep 1", "systemctl stop etcd", "rm -r /var/lib/etcd/default"
+
+    def test_the_stop_of_an_etcd_on_localhost_is_no_outage(self):
+        self.once(BOOT + 2 * on("n1", "systemctl start etcd", *self.STOP) + "boot ''", "--from=empty")
+
+    def test_the_stop_of_an_etcd_that_clients_could_reach_is_an_outage(self):
+        self.boot_fails("", "quorum/stop", "n1 had served clients at http://0.0.0.0:4001", before=on(
+            "n1", "printf 'ETCD_%s_CLIENT_URLS=http://0.0.0.0:4001\\n' LISTEN ADVERTISE >/etc/default/etcd",
+            "systemctl start etcd", *self.STOP))
+
+
+class FurtherTrials(Case):
+    def test_a_member_that_waits_for_its_peers_has_served_nobody(self):
+        self.once(BOOT + "boot '[ $i = 1 ] || continue'; " + on("n2", "systemctl start etcd", *Trials.STOP) +
+                  "boot '[ $i != 1 ] || continue'", "--from=empty")
+
+    def test_an_etcd_on_localhost_does_not_hide_that_the_cluster_was_bootstrapped_again(self):
+        wipe = "".join(on(f"n{i}", *Trials.STOP[1:], ": >/etc/default/etcd") for i in (1, 2, 3))
+        script = f"{BOOT}boot ''; etcdctl put a 1; {wipe}{on('n1', 'systemctl start etcd', *Trials.STOP)}boot token=u"
+        self.assert_fails(script, ["--from=empty", "--known=runbook/quorum/stop"], "epoch/lost", "as a new cluster")
+
+    def test_a_cluster_stays_in_service_when_its_members_move_to_localhost(self):
+        self.boot_fails("", "quorum/stop", "stops n2", before="boot ''; boot 'block= clients=http://127.0.0.1:2379'; " +
+                        on("n1", "systemctl stop etcd") + on("n2", "systemctl stop etcd"))
+
+
+class ListenerCase(Case):
+    def reads_messages(self, change, steps=""):
+        """Messages that are missed break Raft's rules, and those that cannot be read cause a note."""
+        scenario = self.scenario("members: 3\nboot: cold\nhosts: {unconfigured: true}\n"
+                                 f"timeline: [{{runbook: begin}}, {steps}]")
+        said = self.quorate("run", scenario, "--on=sim:etcd", "--verbose",
+                            "--", "sh", "-c", f"{BOOT}boot {shlex.quote(change)}")
+        self.assertNotIn("could not be read", " ".join(said.split()))
+        self.assertNotIn("had no effect", " ".join(said.split()))
+
+
+class Listeners(ListenerCase):
+    def test_peers_may_use_the_second_listener(self):
+        self.reads_messages("url=http://10.0.0.$i:2390 listen=$listen,$url "
+                            "cluster=$(echo $cluster | sed s/2380/2390/g)",
+                            "{at: 3s, link: n1 -> n2, port: 2390, delay: 5ms, for: 1s}")
+
+
+class FurtherListeners(ListenerCase):
+    def test_the_second_listener_may_have_tls(self):
+        self.reads_messages("url=https://10.0.0.$i:2390 listen=$listen,$url more=PEER_AUTO_TLS=true "
+                            "cluster=$(echo $cluster | sed 's/2380/2390/g; s/http/https/g')")
+
+    def test_the_peer_port_of_one_member_may_be_a_client_port_of_another(self):
+        self.reads_messages("cluster=$(echo $cluster | sed s/3:2380/3:4001/); "
+                            "if [ $i = 3 ]; then url=http://10.0.0.3:4001 listen=$url; "
+                            "else clients=http://10.0.0.$i:4001,$clients,http://127.0.0.1:4002; fi")
+
+
 class Repairs(backups.Case):
     def test_restored_members_have_to_reach_each_other(self):
         script = backups.FUNCTIONS.replace(":2380", ":2390") + "restore 1 2 3; start 1 2 3"

@@ -96,6 +96,15 @@ struct runbook_start {
     uint64_t down;
 };
 
+/* On machines that begin empty: the first process that has served clients at an address that other
+ * machines can reach. */
+struct runbook_opening {
+    const char *listeners; /* its URLs for clients; NULL: no process has */
+    size_t member;
+    int64_t started_ns;
+    int64_t seen_ns; /* when a poll showed that it serves */
+};
+
 enum reboot_result {
     REBOOT_RETURNED,
     REBOOT_NO_UNIT, /* a command has started its etcd, so the machine is not rebooted */
@@ -131,6 +140,8 @@ struct runbook_trial {
 
 struct runbook_record {
     struct runbook_start start;
+    struct runbook_opening opening;
+    ARRAY(size_t) open_epochs; /* the cluster epoch of each such process */
     struct runbook_trial trial;
     /* For each member, once the survey is taken: why its peers refuse it; NULL: they do not. */
     const char **hindrances;

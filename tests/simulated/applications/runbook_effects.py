@@ -264,7 +264,7 @@ class NewMembers(Case):
 
     @staticmethod
     def rebuild(line):
-        return f"""export ETCDCTL_ENDPOINTS=n1:2379; sleep 6
+        return """export ETCDCTL_ENDPOINTS=n1:2379; sleep 6
             etcdctl member remove $(etcdctl member list | grep n3 | cut -d, -f1); sleep 6
             etcdctl member add n3 --peer-urls http://10.0.0.3:2380
             """ + on("n3", setting("INITIAL_CLUSTER_STATE=existing"), setting(line), RESTART)

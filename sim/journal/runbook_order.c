@@ -1,4 +1,6 @@
 /* Lets a runbook's mistake lead the report, ahead of the failures that follow from it. */
+#include "base/each.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "journal/backups.h"
 #include "journal/known.h"
@@ -46,9 +48,45 @@ static void join_replayed_writes(struct journal *journal)
     }
 }
 
+static bool explains(const struct runbook_mistake *mistake, const struct failure *f)
+{
+    /* These are about the script, which waits for a member in vain. */
+    const bool is_of_script =
+        f->row == rule_at(RULE_RUNBOOK_SUCCEEDS) || f->row == rule_at(RULE_RUNBOOK_ENDS);
+    return (is_of_script || (f->members & mistake->members) != 0) &&
+           f->time_ns >= mistake->time_ns && f->layout.at.line == 0 && f->match.bug == NULL &&
+           f->row != rule_at(RULE_RUNBOOK_QUORUM) && f->row != rule_at(RULE_RUNBOOK_EFFECT);
+}
+
+/* Makes the text the first lines of the failure's title. */
+static void begin_with(struct journal *journal, struct failure *f, const char *text)
+{
+    struct reason_layout *layout = &f->layout;
+    uint32_t *const parts[] = {&layout->law, &layout->expected, &layout->got, &layout->why,
+                               &layout->tail};
+    for (size_t i = 0; i < COUNT(parts); i++) {
+        *parts[i] += *parts[i] != 0 ? reason_last_line(text) + 1 : 0;
+    }
+    f->text = text_printf(journal->mem, "%s\n%s", text, f->text);
+    f->what = text_printf(journal->mem, "%s\n%s", text, f->what);
+}
+
+static void begin_with_mistakes(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->failures.count; i++) {
+        ARRAY_EACH (mistake, journal->runbook->mistakes) {
+            if (explains(mistake, &journal->failures.items[i])) {
+                begin_with(journal, &journal->failures.items[i], mistake->text);
+                break;
+            }
+        }
+    }
+}
+
 void runbook_put_cause_first(struct journal *journal)
 {
     join_replayed_writes(journal);
+    begin_with_mistakes(journal);
     struct failure *all = journal->failures.items;
     size_t first = SIZE_MAX; /* of the consequences */
     for (size_t i = 0; i < journal->failures.count; i++) {

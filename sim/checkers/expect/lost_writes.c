@@ -94,9 +94,10 @@ static void fail_runbook(struct journal *journal, size_t epoch)
     buf_printf(&text, "the runbook started %s as a new cluster, which lacks ",
                journal->members[journal->epochs.items[epoch].member].spec->name);
     epoch_words_lost(journal, epoch, &text);
-    rule_broken(
-        journal, RULE_EPOCH_LOST,
-        (struct breach){.text = buf_cstr(&text), .origin = origin_of_epoch(journal, epoch)});
+    rule_broken(journal, RULE_EPOCH_LOST,
+                (struct breach){.text = buf_cstr(&text),
+                                .members = bit(journal->epochs.items[epoch].member),
+                                .origin = origin_of_epoch(journal, epoch)});
 }
 
 static void report_restore(struct journal *journal, size_t epoch)

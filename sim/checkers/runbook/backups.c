@@ -161,11 +161,19 @@ static bool has_snapshot(const struct journal *journal)
     return false;
 }
 
+static const char *damage_of(struct journal *journal, const struct left_file *file)
+{
+    return text_printf(journal->mem, "%s %s", left_file_name(journal, file),
+                       file->lacks_keys
+                           ? "is intact, but has no v3 keys, as after the v2 command `etcdctl "
+                             "backup`; use `etcdctl snapshot save` with ETCDCTL_API=3"
+                           : "is corrupt or cut off");
+}
+
 static const char *flaw_of(struct journal *journal, const struct best_file *best)
 {
     static const char *const flaws[GRADE_GOOD] = {
         [GRADE_FOREIGN] = "holds the data of another cluster",
-        [GRADE_DAMAGED] = "is corrupt or cut off",
         [GRADE_OPAQUE] = "cannot be read; test the runbook without the step that encodes it",
         [GRADE_LIVE_COPY] =
             ("has no checksum, and no member was stopped for it; a copy of a running "
@@ -173,6 +181,9 @@ static const char *flaw_of(struct journal *journal, const struct best_file *best
     if (best->file == NULL) {
         return has_snapshot(journal) ? "no machine has a file with its snapshot any more"
                                      : "it has received no complete snapshot";
+    }
+    if (best->grade == GRADE_DAMAGED) {
+        return damage_of(journal, best->file);
     }
     const char *name = left_file_name(journal, best->file);
     if (best->grade != GRADE_STALE) {
@@ -230,9 +241,8 @@ static void accept(struct journal *journal)
     journal->runbook->is_backup = only_backs_up(journal);
     ARRAY_EACH (file, journal->runbook->backups->files) {
         if (file->kind == LEFT_DAMAGED) {
-            warn_of(journal,
-                    text_printf(journal->mem, "beside a usable backup, %s is corrupt or cut off",
-                                left_file_name(journal, file)));
+            warn_of(journal, text_printf(journal->mem, "beside a usable backup, %s",
+                                         damage_of(journal, file)));
             return;
         }
     }

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "journal/backups.h"
+#include "journal/member_sets.h"
 
 #define GAPS_SHOWN 3
 
@@ -169,6 +170,18 @@ static bool was_true_before(const struct journal *journal, const struct runbook_
     return c.findings.count == 0 && c.gaps.count == 0;
 }
 
+/* True if the effect turns client-cert-auth off, and a member still has a trusted-ca-file. */
+static bool still_requires_certificates(const struct comparison *c)
+{
+    bool requires = false;
+    EACH_MEMBER (i, c->after->members) {
+        const char *auth = state_value(c->after, TOPIC_SETTINGS, "client-cert-auth", i);
+        const char *cas = state_value(c->after, TOPIC_SETTINGS, "trusted-ca-file", i);
+        requires |= auth != NULL && strcmp(auth, "false") == 0 && cas != NULL && *cas != '\0';
+    }
+    return requires && effect_names_setting(c->effect, "client-cert-auth");
+}
+
 void check_runbook_effect(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -208,7 +221,13 @@ void check_runbook_effect(const struct facts *facts)
         !rule_has_failed(journal, RULE_RUNBOOK_EFFECT)) {
         rule_held(journal, RULE_RUNBOOK_EFFECT);
         if (was_true_before(journal, &effect)) {
-            warn_of(journal, "all that the effect names was already true before the runbook");
+            warn_of(journal,
+                    text_printf(journal->mem,
+                                "all that the effect names was already true before the runbook%s",
+                                still_requires_certificates(&after)
+                                    ? "; with a trusted-ca-file, etcd requires client certificates "
+                                      "whatever client-cert-auth says"
+                                    : ""));
         }
     }
 }

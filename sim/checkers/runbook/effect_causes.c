@@ -1,4 +1,5 @@
 /* Says why an effect is not met, as far as that was observed, and what to do. */
+#include "base/macros.h"
 #include "base/text.h"
 #include "effect.h"
 
@@ -79,7 +80,7 @@ static struct explanation explain_ignored(const struct journal *journal,
         [IGNORED_FOR_CONFIG_FILE] = "write the setting into the configuration file",
         [IGNORED_UNKNOWN_VARIABLE] = "use the name that `etcd --help` of this version has",
         [IGNORED_UNKNOWN_KEY] = "use the key and the section that this version of etcd reads",
-        [IGNORED_WITHOUT_MODE] = "give the retention a unit, or set auto-compaction-mode too",
+        [IGNORED_WITHOUT_MODE] = "set auto-compaction-mode in that file too, such as to `periodic`",
         [IGNORED_NOT_LOADED] = RESTART};
     return (struct explanation){if_single(changes_of(journal, KIND(CHANGE_FILE), ignored->member)),
                                 text_printf(journal->mem, "on %s, %s",
@@ -98,27 +99,66 @@ static bool had_stale_start(const struct journal *journal, size_t member)
     return false;
 }
 
+/* True if the member's value is what the effect names, but for a unit such as GiB in place of GB.
+ */
+static bool differs_by_unit(const struct comparison *c, const struct state_fact *fact)
+{
+    int64_t has = 0;
+    int64_t named = 0;
+    ARRAY_EACH (setting, c->effect->settings) {
+        if (strcmp(setting->name, fact->name) == 0) {
+            const char *normal = state_normal_setting(c->journal->mem, c->after, fact->member,
+                                                      fact->name, setting->value);
+            (void)!slice_to_i64(slice_str(normal), &named);
+        }
+    }
+    if (!text_ends_with(fact->name, "-bytes") || slice_to_i64(slice_str(fact->value), &has) != 0) {
+        return false;
+    }
+    int64_t decimal = MIN(has, named);
+    int64_t binary = MAX(has, named);
+    while (decimal > 0 && decimal != binary && decimal % 1000 == 0 && binary % 1024 == 0) {
+        decimal /= 1000;
+        binary /= 1024;
+    }
+    return decimal == binary;
+}
+
 /* Returns what a member has in spite of its changed files and its restart, and sets the advice. */
 static const char *despite_restart(const struct comparison *c, const struct finding *f,
                                    size_t member, const char **advice)
 {
     const struct state_fact *fact = state_find(c->after, f->topic, f->fact, member);
+    const char *old = state_value(c->before, f->topic, f->fact, member);
+    const bool has_changed = fact != NULL && old != NULL && strcmp(old, fact->value) != 0;
+    if (f->topic == TOPIC_VERSIONS && has_changed) {
+        *advice = "check which release the runbook installs, and which one the effect names";
+        return text_printf(c->journal->mem, "the new binary is etcd %s", fact->value);
+    }
     if (f->topic == TOPIC_VERSIONS) {
         *advice = "install the new etcd at the path that the unit executes (`systemctl cat`)";
         return "the file that it executes has this version";
+    }
+    if (has_changed && fact->is_given) {
+        *advice = differs_by_unit(c, fact)
+                      ? "the values differ only by their unit: MB and GB are powers of 1000, MiB "
+                        "and GiB of 1024"
+                      : "the edit has taken effect; compare its value with that of the effect";
+        return text_printf(c->journal->mem, "that has set it to %s",
+                           value_in_words(c->journal, fact->value));
     }
     const char *file = state_value(c->after, TOPIC_SETTINGS, "config-file", member);
     if (file != NULL && *file != '\0') {
         *advice = "write the setting into that file, and only once";
         return text_printf(c->journal->mem, "it reads only %s, which %s",
                            printable(c->journal, file),
-                           fact->is_default ? "lacks the setting" : "has this value");
+                           fact->is_given ? "has this value" : "lacks the setting");
     }
     *advice = "check that the edit writes the setting, that the unit reads that file (`systemctl "
               "cat`), and "
               "that no later line or file overrides it";
-    return fact->is_default ? "its process got no such flag or variable"
-                            : "its process got this value";
+    return fact->is_given ? "its process got this value"
+                          : "its process got no such flag or variable";
 }
 
 /* A leaf certificate needs no restart. */
@@ -193,45 +233,96 @@ static struct explanation explain_new_value(const struct comparison *c, const st
         return (struct explanation){cause_before(journal, KIND(CHANGE_START), i, INT64_MAX), NULL,
                                     NULL};
     }
-    return (struct explanation){
-        if_single(files),
-        text_printf(journal->mem, "the runbook has changed %s on %s%s",
-                    text_list_join(files.paths, ", ", journal->mem), journal->members[i].spec->name,
-                    fact != NULL && fact->is_default ? ", which no longer gets the setting" : ""),
-        NULL};
+    return (struct explanation){if_single(files),
+                                text_printf(journal->mem, "the runbook has changed %s on %s%s",
+                                            text_list_join(files.paths, ", ", journal->mem),
+                                            journal->members[i].spec->name,
+                                            fact != NULL && fact->is_default && !fact->is_given
+                                                ? ", which no longer gets the setting"
+                                                : ""),
+                                NULL};
 }
 
 /* Members and data ------------------------------------------------------------------------------*/
+
+/* Returns how the runbook has begun another cluster; `why` is NULL if it has not. */
+static struct explanation explain_new_cluster(const struct comparison *c)
+{
+    const struct journal *journal = c->journal;
+    const struct epoch *epoch = &journal->epochs.items[c->after->epoch];
+    if (c->after->epoch == c->before->epoch || epoch->member == SIZE_MAX ||
+        (!epoch->forced && epoch->backup == NULL)) {
+        return (struct explanation){0};
+    }
+    return (struct explanation){
+        cause_before(journal, KIND(CHANGE_START), epoch->member, epoch->time_ns),
+        text_printf(journal->mem,
+                    epoch->forced
+                        ? "%s was started with force-new-cluster, which removes all other members"
+                        : "%s was started on a restore, whose --initial-cluster gives the members",
+                    journal->members[epoch->member].spec->name),
+        NULL};
+}
+
+/* Returns the last change of these kinds to a member that the effect does not name. */
+static struct cause change_of_another(const struct comparison *c, unsigned kinds)
+{
+    const uint64_t named = c->effect->added | c->effect->removed | c->effect->learners;
+    struct cause last = {0};
+    ARRAY_EACH (command, c->journal->runbook->commands) {
+        ARRAY_EACH (change, command->changes) {
+            if ((kinds & KIND(change->kind)) != 0 && change->member != SIZE_MAX &&
+                (named & bit(change->member)) == 0) {
+                last = (struct cause){command, change};
+            }
+        }
+    }
+    return last;
+}
 
 static struct explanation explain_members(const struct comparison *c, const struct finding *f)
 {
     const struct journal *journal = c->journal;
     const size_t member = f->members != 0 ? first_member(f->members) : SIZE_MAX;
-    const unsigned adds = KIND(CHANGE_ADD_VOTER) | KIND(CHANGE_ADD_LEARNER) | KIND(CHANGE_PROMOTE);
+    const unsigned adds = ADDITIONS | KIND(CHANGE_PROMOTE);
     const bool is_removal = strcmp(f->name, "remove") == 0;
     struct explanation e = {0};
     if (f->is_unnamed) {
         e.cause = cause_before(journal, is_removal ? KIND(CHANGE_REMOVE) : adds, member, INT64_MAX);
         const bool is_new_cluster = e.cause.change == NULL && c->after->epoch != c->before->epoch;
-        e.why = is_new_cluster ? "the runbook has restored or forced a cluster with other members"
-                               : NULL;
+        if (is_new_cluster) {
+            e = explain_new_cluster(c);
+            e.why = e.why != NULL ? e.why : "the runbook has founded a cluster with other members";
+        }
         return e;
     }
     const struct cause last = cause_before(journal, adds | KIND(CHANGE_REMOVE), member, INT64_MAX);
+    const struct cause other = change_of_another(c, is_removal ? KIND(CHANGE_REMOVE) : adds);
+    const struct explanation new_cluster = explain_new_cluster(c);
     struct remains why = {.words.mem = journal->mem};
-    remains_add(
-        &why,
-        last.change != NULL
-            ? text_printf(journal->mem, "the last such change is command %zu, which %s",
-                          cause_number(journal, last), last.change->what)
-            : text_printf(journal->mem, "no command has added or removed %s",
-                          member != SIZE_MAX ? journal->members[member].spec->name : "a member"));
+    e.advice = "let the runbook read the member list at its end, and fail unless it is right";
+    if (new_cluster.why != NULL) {
+        remains_add(&why, new_cluster.why);
+        e.cause = last.change == NULL ? new_cluster.cause : e.cause;
+    }
+    if (last.change != NULL) {
+        remains_add(&why, text_printf(journal->mem, "the last such change is command %zu, which %s",
+                                      cause_number(journal, last), last.change->what));
+    } else if (member != SIZE_MAX && other.change != NULL) {
+        e.cause = other;
+        remains_add(&why, text_printf(journal->mem, "command %zu %s, not %s",
+                                      cause_number(journal, other), other.change->what,
+                                      journal->members[member].spec->name));
+    } else {
+        remains_add(&why, text_printf(journal->mem, "no request has added or removed %s",
+                                      member != SIZE_MAX ? journal->members[member].spec->name
+                                                         : "a member"));
+    }
     if (journal->runbook->last_refusal != NULL) {
         remains_add(&why, text_printf(journal->mem, "the last refused request %s",
                                       journal->runbook->last_refusal));
     }
     e.why = buf_cstr(&why.words);
-    e.advice = "let the runbook read the member list at its end, and fail unless it is right";
     return e;
 }
 

@@ -11,6 +11,7 @@
 
 #define KIND(kind) (1U << (kind))
 #define ANY_KIND   (~0U)
+#define ADDITIONS  (KIND(CHANGE_ADD_VOTER) | KIND(CHANGE_ADD_LEARNER))
 
 /* A change of the runbook, with its command, or one of the pods. Zeros: none. */
 struct cause {
@@ -93,6 +94,12 @@ void check_partial_changes(struct journal *journal);
 /* starts.c: adds to breach.why what was wrong with the settings or units that members were started
  * with. */
 struct breach with_wrong_starts(struct journal *journal, struct breach breach);
+/* Records that a member was started on other data than that of the member which `addition` has
+ * added. `data` is as in runbook_record.wrong_data. */
+void note_wrong_data(struct journal *journal, size_t member, struct cause addition,
+                     const char *data);
+/* Records the mistakes that the members' logs and files show at the end. */
+void note_mistakes(struct journal *journal);
 
 /* trial.c */
 /* Breaks the rule because of trial.put_error. */

@@ -1,6 +1,7 @@
 /* Compares the state in which a runbook has left the cluster with what its exit code says. */
 #include "base/text.h"
 #include "impl.h"
+#include "journal/member_sets.h"
 
 #define TAIL_LINES 5
 
@@ -84,6 +85,18 @@ static void fail(struct journal *journal, enum rule_name rule, const char *title
                         .origin.to_ns = journal->survey.time_ns}));
 }
 
+/* Returns those of the members that are in one cluster with the first of them. */
+static uint64_t in_cluster_of_first(const struct journal *journal, uint64_t members)
+{
+    const struct member_view *first = &journal->members[__builtin_ctzll(members)];
+    uint64_t together = 0;
+    EACH_MEMBER (i, members) {
+        const struct member_view *m = &journal->members[i];
+        together |= m->epoch == first->epoch && m->foreign == first->foreign ? bit(i) : 0;
+    }
+    return together;
+}
+
 static bool check_one_cluster(struct journal *journal)
 {
     const struct member_survey *survey = &journal->survey;
@@ -92,9 +105,16 @@ static bool check_one_cluster(struct journal *journal)
         rule_held(journal, RULE_RUNBOOK_ONE_CLUSTER);
         return true;
     }
-    remains_add(&remains, text_printf(journal->mem, "%s in one, %s in another",
-                                      names_of(journal, survey->running & ~survey->foreign),
-                                      names_of(journal, survey->foreign)));
+    const uint64_t own = survey->running & ~survey->foreign;
+    if (own != 0) {
+        buf_printf(&remains.words, "%s in one", names_of(journal, own));
+    }
+    for (uint64_t rest = survey->foreign; rest != 0;) {
+        const uint64_t together = in_cluster_of_first(journal, rest);
+        buf_printf(&remains.words, "%s%s in another", remains.words.len > 0 ? ", " : "",
+                   names_of(journal, together));
+        rest &= ~together;
+    }
     fail(journal, RULE_RUNBOOK_ONE_CLUSTER, "the runbook leaves several clusters: ", &remains);
     return false;
 }
@@ -140,8 +160,7 @@ static bool failed_to_add(const struct journal *journal)
     ARRAY_EACH (request, runbook_process(journal)->requests.list) {
         has_tried |= request->method == METHOD_MEMBER_ADD;
     }
-    const unsigned adds = KIND(CHANGE_ADD_VOTER) | KIND(CHANGE_ADD_LEARNER);
-    return has_tried && cause_before(journal, adds, SIZE_MAX, INT64_MAX).change == NULL;
+    return has_tried && cause_before(journal, ADDITIONS, SIZE_MAX, INT64_MAX).change == NULL;
 }
 
 /* Returns the members for EXEMPTION_DOWN_BEFORE. */
@@ -287,6 +306,7 @@ void check_runbook_outcome(const struct facts *facts)
         return;
     }
     check_partial_changes(journal);
+    note_mistakes(journal);
     const bool is_one = check_one_cluster(journal);
     const bool is_sound = check_serves(journal) && is_one;
     if (!has_ended || !check_succeeds(journal, last) || !is_sound) {

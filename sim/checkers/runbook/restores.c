@@ -3,6 +3,12 @@
 #include "effect.h"
 #include "journal/backups.h"
 
+#define RESTORE_ALL_OR_NONE                                                                        \
+    "a restore begins a new cluster: to repair one member, remove it, add it again, and start it " \
+    "with an empty data directory; only to roll back all data, stop all members, and restore "     \
+    "each "                                                                                        \
+    "with a new --initial-cluster-token"
+
 const char *content_words(struct journal *journal, const struct database_content *content)
 {
     const struct snapshot_taken *snapshot = snapshot_with(journal, content);
@@ -97,8 +103,71 @@ static void check_same_backup(struct journal *journal)
 
 /* One cluster of all members --------------------------------------------------------------------*/
 
+/* Returns the command of the last `snapshot restore` on the machine before the start. */
+static struct cause cause_of_restore(const struct journal *journal,
+                                     const struct restored_start *start)
+{
+    struct cause found = cause_of_data(journal, start);
+    ARRAY_EACH (restore, journal->runbook->backups->restores) {
+        if (restore->member != start->member || restore->exit_code != 0 ||
+            restore->time_ns > start->time_ns) {
+            continue;
+        }
+        const struct cause write =
+            cause_before(journal, KIND(CHANGE_FILE), start->member, restore->time_ns);
+        found = write.change != NULL && write.command->to_ns >= restore->time_ns ? write : found;
+    }
+    return found;
+}
+
+/* Returns the addition of a member to a cluster that still runs, if its first start after that was
+ * on restored data. */
+static struct cause addition_before(const struct journal *journal,
+                                    const struct restored_start *start)
+{
+    const struct cause addition =
+        cause_before(journal, ADDITIONS | KIND(CHANGE_REMOVE), start->member, start->time_ns);
+    const struct cause earlier =
+        cause_before(journal, KIND(CHANGE_START), start->member, start->written_ns);
+    if (addition.change == NULL || addition.change->kind == CHANGE_REMOVE ||
+        (earlier.change != NULL && earlier.change->time_ns > addition.change->time_ns)) {
+        return (struct cause){0};
+    }
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->running && m->published && m->epoch != start->epoch &&
+            journal->epochs.items[m->epoch].time_ns < addition.change->time_ns) {
+            return addition;
+        }
+    }
+    return (struct cause){0};
+}
+
+/* Records the members that were to join a cluster, and returns them. */
+static uint64_t note_restored_joiners(struct journal *journal)
+{
+    uint64_t joiners = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct restored_start *start = start_of(journal, i, journal->members[i].epoch);
+        const struct cause addition =
+            start != NULL ? addition_before(journal, start) : (struct cause){0};
+        if (addition.change == NULL) {
+            continue;
+        }
+        const struct cause restore = cause_of_restore(journal, start);
+        struct buf data = {.mem = journal->mem};
+        buf_add_str(&data, "on the output of `snapshot restore`");
+        if (restore.change != NULL && restore.change->kind == CHANGE_FILE) {
+            buf_printf(&data, " (command %zu)", cause_number(journal, restore));
+        }
+        note_wrong_data(journal, i, addition, buf_cstr(&data));
+        joiners |= bit(i);
+    }
+    return joiners;
+}
+
 /* Fails if a restored member runs, or has crashed, beside members that are not of its cluster. */
-static void check_together(struct journal *journal)
+static void check_together(struct journal *journal, uint64_t joiners)
 {
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
@@ -124,8 +193,7 @@ static void check_together(struct journal *journal)
         if (old != 0) {
             breach.what = text_printf(journal->mem, "%s was started on restored data, unlike %s",
                                       m->spec->name, names_of(journal, old));
-            breach.details = "a restore begins a new cluster: stop all members, and replace the "
-                             "data directory of each";
+            breach.details = (joiners & bit(i)) == 0 ? RESTORE_ALL_OR_NONE : NULL;
         } else {
             breach.what = text_printf(journal->mem, "%s were restored as separate clusters",
                                       names_of(journal, breach.members));
@@ -139,7 +207,7 @@ static void check_together(struct journal *journal)
 
 /* With the old token, a member that was not restored has the ID of the restored cluster, and breaks
  * Raft's rules in it. Names that cause beside such a failure. */
-static void explain_mixture(struct journal *journal)
+static void explain_mixture(struct journal *journal, uint64_t joiners)
 {
     uint64_t restored = 0;
     uint64_t others = 0;
@@ -152,20 +220,21 @@ static void explain_mixture(struct journal *journal)
         others |= journal->members[i].running || journal->members[i].exit_code > 0 ? bit(i) : 0;
     }
     others &= ~restored;
-    if (journal->failures.count > 0 && restored != 0 && others != 0 &&
+    if (journal->failures.count > 0 && (restored & ~joiners) != 0 && others != 0 &&
         (size_t)__builtin_popcountll(restored) < among) {
-        warn_of(journal, text_printf(journal->mem,
-                                     "the runbook has restored %s, but not %s; restore every "
-                                     "member, with a new --initial-cluster-token",
-                                     names_of(journal, restored), names_of(journal, others)));
+        warn_of(journal,
+                text_printf(journal->mem,
+                            "the runbook has restored %s, but not %s; " RESTORE_ALL_OR_NONE,
+                            names_of(journal, restored), names_of(journal, others)));
     }
 }
 
 void check_runbook_sources(const struct facts *facts)
 {
-    explain_mixture(facts->journal);
+    const uint64_t joiners = note_restored_joiners(facts->journal);
+    explain_mixture(facts->journal, joiners);
     check_same_backup(facts->journal);
-    check_together(facts->journal);
+    check_together(facts->journal, joiners);
 }
 
 /* The keys of the backup ------------------------------------------------------------------------*/
@@ -313,9 +382,13 @@ void check_runbook_restore(const struct facts *facts)
     if (reference.backup != NULL) {
         check_keys(journal, reference);
     }
-    if (reports_success(journal) && voters_lacking(journal, epoch) > 0 &&
-        !effect_of_run(journal).is_stated) {
-        const size_t now = journal->newest.voter_count;
+    /* A voter that is a part of the damage is not missed. */
+    const struct cluster_state *whole = &journal->runbook->states->before;
+    const size_t now = journal->newest.voter_count;
+    const bool is_as_before =
+        whole->members != 0 && now >= (size_t)__builtin_popcountll(state_voters(whole));
+    if (reports_success(journal) && now > 0 && voters_lacking(journal, epoch) > 0 &&
+        !is_as_before && !effect_of_run(journal).is_stated) {
         warn_of(journal, text_printf(journal->mem, "the %s cluster has only %zu of %zu voters",
                                      epoch->backup != NULL ? "restored" : "new", now,
                                      now + voters_lacking(journal, epoch)));

@@ -1,6 +1,93 @@
 /* Checks the puts and reboots with which the cluster is tested after a runbook. */
 #include "base/text.h"
-#include "impl.h"
+#include "effect.h"
+#include "journal/member_sets.h"
+
+/* Returns the steps against the alarm NOSPACE that no request has taken after the step before. */
+static struct text_list omitted_space_steps(const struct journal *journal)
+{
+    uint64_t voters = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        voters |= survey_votes(&journal->survey, i) ? bit(i) : 0;
+    }
+    int64_t compacted_ns = INT64_MAX; /* the first time, so that a repetition undoes nothing */
+    int64_t defragmented_ns = 0;
+    int64_t disarmed_ns = 0;
+    uint64_t defragmented = 0;
+    ARRAY_EACH (command, journal->runbook->commands) {
+        ARRAY_EACH (change, command->changes) {
+            if (change->space_step == SPACE_COMPACTION && compacted_ns == INT64_MAX) {
+                compacted_ns = change->time_ns;
+                defragmented = 0;
+            } else if (change->space_step == SPACE_DEFRAGMENTATION &&
+                       change->defragmented != SIZE_MAX &&
+                       (defragmented & bit(change->defragmented)) == 0) {
+                defragmented |= bit(change->defragmented);
+                defragmented_ns = change->time_ns;
+            } else if (change->space_step == SPACE_DISARMING) {
+                disarmed_ns = change->time_ns;
+            }
+        }
+    }
+    struct text_list omitted = {0};
+    if (compacted_ns == INT64_MAX) {
+        text_list_add(&omitted, "no compaction", journal->mem);
+    }
+    if ((voters & ~defragmented) != 0) {
+        text_list_add(&omitted,
+                      text_printf(journal->mem, "no defragmentation of %s%s",
+                                  names_of(journal, voters & ~defragmented),
+                                  compacted_ns != INT64_MAX ? " after the compaction" : ""),
+                      journal->mem);
+    }
+    if (disarmed_ns <= defragmented_ns) {
+        text_list_add(&omitted,
+                      disarmed_ns == 0 ? "no `alarm disarm`"
+                                       : "no `alarm disarm` after the defragmentation",
+                      journal->mem);
+    }
+    return omitted;
+}
+
+/* Returns 0 if it is not known. */
+static int64_t quota_in(const struct cluster_state *state, size_t member)
+{
+    const char *value = state_value(state, TOPIC_SETTINGS, "quota-backend-bytes", member);
+    int64_t bytes = 0;
+    return value != NULL && slice_to_i64(slice_str(value), &bytes) == 0 ? bytes : 0;
+}
+
+static struct breach breach_of_full_quota(const struct journal *journal, const char *what)
+{
+    const struct cluster_states *states = journal->runbook->states;
+    EACH_MEMBER (i, states->after.members) {
+        const int64_t quota = quota_in(&states->after, i);
+        if (quota > 0 && quota < quota_in(&states->before, i)) {
+            return (struct breach){
+                .what = text_printf(journal->mem,
+                                    "%s: the alarm NOSPACE is active, and the runbook has lowered "
+                                    "quota-backend-bytes on %s to %lld",
+                                    what, names_of(journal, bit(i)), (long long)quota),
+                .details = "keep the quota, which is in bytes, above the size of the database"};
+        }
+    }
+    const struct text_list omitted = omitted_space_steps(journal);
+    if (omitted.count == 0) {
+        return (struct breach){
+            .what = text_printf(journal->mem,
+                                "%s: the alarm NOSPACE is active again, after a compaction, the "
+                                "defragmentation of each voter and `alarm disarm`",
+                                what),
+            .details = "compact at the newest revision, with --physical; if the database still "
+                       "exceeds quota-backend-bytes, raise that on every member"};
+    }
+    return (struct breach){
+        .what =
+            text_printf(journal->mem, "%s: the alarm NOSPACE is active, and Quorate has seen %s",
+                        what, text_list_join(omitted, ", ", journal->mem)),
+        .details = "compact and then defragment one member at a time, or raise the quota of each; "
+                   "disarm the alarm last"};
+}
 
 void fail_put(struct journal *journal, enum rule_name rule, const char *what)
 {
@@ -8,17 +95,14 @@ void fail_put(struct journal *journal, enum rule_name rule, const char *what)
     const bool lacks_space = strstr(trial->put_error, err_text(ERR_ETCD_NO_SPACE)) != NULL;
     const char *why = text_printf(journal->mem, "a put at %s: %s",
                                   journal->members[trial->refusing].spec->name, trial->put_error);
-    rule_broken(journal, rule,
-                (struct breach){.what = what,
-                                .details = lacks_space
-                                               ? "the alarm NOSPACE is active: compact, defragment "
-                                                 "every member, and then disarm it"
-                                               : NULL,
-                                .why = failure_wrapped(journal, why),
-                                .place = "put",
-                                .members = bit(trial->refusing),
-                                .origin.why = "the put at the end failed",
-                                .origin.is_blank = true});
+    struct breach breach =
+        lacks_space ? breach_of_full_quota(journal, what) : (struct breach){.what = what};
+    breach.why = failure_wrapped(journal, why);
+    breach.place = "put";
+    breach.members = bit(trial->refusing);
+    breach.origin.why = "the put at the end failed";
+    breach.origin.is_blank = true;
+    rule_broken(journal, rule, breach);
 }
 
 static void fail_reboot(struct journal *journal, const struct member_reboot *reboot)

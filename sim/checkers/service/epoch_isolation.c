@@ -30,12 +30,15 @@ static bool check_pair(struct journal *journal, const struct member_view *follow
         rule_held(journal, RULE_EPOCHS_APART);
         return true;
     }
+    /* An earlier cluster with a leader still serves, so it may need no recovery at all. */
+    const bool is_earlier = leader->epoch < follower->epoch;
     const char *details = text_printf(
-        journal->mem,
-        "%s follows %s, which belongs to %s cluster epoch\nstop all old members before you force a "
-        "cluster, and restore with a new --initial-cluster-token",
-        follower->spec->name, leader->spec->name,
-        leader->epoch < follower->epoch ? "an earlier" : "a later");
+        journal->mem, "%s follows %s, which belongs to %s cluster epoch\n%s", follower->spec->name,
+        leader->spec->name, is_earlier ? "an earlier" : "a later",
+        is_earlier ? "that cluster still has a leader; a restore or force-new-cluster begins "
+                     "another one, and repairs no member of it"
+                   : "stop all old members before you force a cluster, and restore with a new "
+                     "--initial-cluster-token");
     rule_broken(
         journal, RULE_EPOCHS_APART,
         (struct breach){.details = details, .members = bit(follower->index) | bit(leader->index)});

@@ -69,6 +69,7 @@ static bool classify(const struct search *s, struct left_file *file)
     if (bolt_is_database(head) && file->bytes < BACKUP_BYTES_MAX) {
         file->content = content_of_file(s->journal, s->machine, file->path + 1);
         file->kind = file->content != NULL ? LEFT_DATABASE : LEFT_DAMAGED;
+        file->lacks_keys = file->content == NULL && backup_lacks_keys(s->machine, file->path + 1);
         file->restored_among = restored_among(s, file->path);
         return true;
     }

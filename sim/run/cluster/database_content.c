@@ -135,6 +135,17 @@ struct database_content *content_of_file(struct journal *journal, const struct m
     return content;
 }
 
+bool backup_lacks_keys(const struct machine *machine, const char *path)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct reading r = {.visitor.record = take_record, .mem = mem_pool_mem(pool)};
+    struct buf file = {.mem = r.mem};
+    backup_copy_file(machine, path, &file);
+    (void)database_visit(buf_slice(&file), &r.visitor, r.mem);
+    mem_pool_free(pool);
+    return r.visitor.lacks_keys;
+}
+
 bool backup_note_snapshot(struct journal *journal, struct snapshot_taken snapshot,
                           struct slice file)
 {

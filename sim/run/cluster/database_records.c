@@ -76,10 +76,11 @@ bool database_visit(struct slice file, struct database_visitor *visitor, struct 
             visitor->compacted = revision_in(bolt_value(reader));
         }
     }
-    is_valid = is_valid && has_keys && bolt_bytes(reader) <= file.len;
+    is_valid = is_valid && bolt_bytes(reader) <= file.len;
+    visitor->lacks_keys = is_valid && !has_keys;
     bolt_reader_free(reader);
     /* A compaction removes the newest record if that is a deletion. */
     const revision_t least = visitor->bump == 0 ? visitor->compacted : 0;
     visitor->revision = MAX(visitor->revision, least > 0 ? least : 1);
-    return is_valid;
+    return is_valid && has_keys;
 }

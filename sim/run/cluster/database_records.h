@@ -15,6 +15,7 @@ struct database_visitor {
     revision_t revision;
     revision_t compacted;
     revision_t bump;
+    bool lacks_keys; /* the file is intact, but has no bucket for keys */
 };
 
 /* `file` has no checksum at its end. Returns false if it is no complete database. */

@@ -8,10 +8,13 @@
 #include "cluster/tls.h"
 #include "given_tls.h"
 #include "journal/member_sets.h"
+#include "journal/runbook.h"
 #include "platform/agent.h"
+#include "platform/scripted_member.h"
 
 /* The parsed files of one end; NULL: it has no such file. */
 struct parsed_end {
+    const struct member *member;
     const struct end_files *files;
     struct certificate_file *own;
     struct certificate_file *trusted;
@@ -55,9 +58,9 @@ static const char *load_error_of(const struct check *c, const struct parsed_end 
                : about(c, files->certificate.path, "does not match its private key");
 }
 
-static struct parsed_end parse(const struct check *c, const struct end_files *files)
+static struct parsed_end parse(const struct check *c, size_t member, const struct end_files *files)
 {
-    struct parsed_end end = {.files = files};
+    struct parsed_end end = {.member = &c->cluster->members[member], .files = files};
     if (files->trusted.path != NULL) {
         end.trusted = certificate_file_new(buf_slice(&files->trusted.text), c->cluster->mem);
     }
@@ -66,6 +69,20 @@ static struct parsed_end parse(const struct check *c, const struct end_files *fi
         end.load_error = load_error_of(c, &end);
     }
     return end;
+}
+
+/* True if the file of CAs that the verifier has loaded would accept the certificate as it is now.
+ */
+static bool has_unloaded_ca(const struct check *c, const struct parsed_end *end,
+                            const struct parsed_end *verifier, bool is_server)
+{
+    struct buf text = {.mem = c->cluster->mem};
+    (void)task_read_file(verifier->member->node, verifier->files->trusted.path, &text);
+    struct certificate_file *present = certificate_file_new(buf_slice(&text), c->cluster->mem);
+    const bool accepts = certificate_verify(end->own, present, is_server, c->now) == FLAW_NONE;
+    certificate_file_free(present);
+    buf_fini(&text);
+    return accepts;
 }
 
 /* These return why a handshake fails, or NULL.
@@ -91,6 +108,22 @@ static const char *verify(const struct check *c, const struct member *m,
                         m->spec->name, text));
     }
     return text;
+}
+
+/* Verifies with the CAs of `verifier`, and notes it if only a restart of that member is missing. */
+static const char *verify_at(const struct check *c, const struct parsed_end *end,
+                             const struct parsed_end *verifier, bool is_server)
+{
+    const char *why = verify(c, end->member, end, verifier->trusted, is_server);
+    if (why == NULL || end->load_error != NULL || verifier->trusted == NULL ||
+        !has_unloaded_ca(c, end, verifier, is_server)) {
+        return why;
+    }
+    c->journal->runbook->unloaded_cas[verifier->member->index] =
+        journal_shared(c->journal, slice_str(verifier->files->trusted.path));
+    return about(c, end->files->certificate.path,
+                 text_printf(c->journal->mem, "is signed by a CA that %s has not loaded",
+                             verifier->member->spec->name));
 }
 
 /* Checks the certificate against those of the URLs that have TLS and lead to the member. */
@@ -163,7 +196,8 @@ static const char *check_clients(const struct check *c, const struct member *m)
     if (why != NULL || !c->tls->knows_client_ca) {
         return why;
     }
-    return verify(c, m, end, end->trusted != NULL ? end->trusted : c->issued_ca, true);
+    return end->trusted != NULL ? verify_at(c, end, end, true)
+                                : verify(c, m, end, c->issued_ca, true);
 }
 
 /* A client of one member has to be able to use the other one too. */
@@ -208,12 +242,12 @@ static const char *check_peer(const struct check *c, const struct member *other,
         return NULL;
     }
     dialer = dialer->own != NULL ? dialer : server;
-    const char *why = verify(c, owner, server, verifier->trusted, true);
+    const char *why = verify_at(c, server, verifier, true);
     why = why != NULL ? why : check_names(c, owner, server, urls);
     if (why == NULL && verifier->trusted == NULL) { /* members have no CAs of the system */
         return text_printf(c->journal->mem, "%s has no peer-trusted-ca-file", other->spec->name);
     }
-    why = why != NULL ? why : verify(c, owner, dialer, verifier->trusted, false);
+    why = why != NULL ? why : verify_at(c, dialer, verifier, false);
     why = why != NULL ? why : check_common_name(c, dialer, flag_of(other, "peer-cert-allowed-cn"));
     return why != NULL ? text_printf(c->journal->mem, "%s rejects %s, whose %s", other->spec->name,
                                      owner->spec->name, why)
@@ -289,6 +323,7 @@ static void check_members(struct check *c, uint64_t members)
             c->tls->knows_client_ca ||
             is_signed_by(c, end, end->trusted != NULL ? end->trusted : c->issued_ca);
         c->tls->members[i].peer_problem = NULL;
+        c->journal->runbook->unloaded_cas[i] = NULL;
     }
     check_pairs(c, members);
     EACH_MEMBER (i, members) {
@@ -315,7 +350,7 @@ void given_handshakes_check(struct given_tls *tls, int64_t now)
     c.issued_ca = issued != NULL ? certificate_file_new(slice_str(issued), cluster->mem) : NULL;
     for (size_t i = 0; i < cluster->member_count; i++) {
         for (enum tls_end end = 0; end < TLS_ENDS && tls->members[i].is_read; end++) {
-            c.ends[i][end] = parse(&c, &tls->members[i].ends[end]);
+            c.ends[i][end] = parse(&c, i, &tls->members[i].ends[end]);
             members |= bit(i);
         }
     }

@@ -174,11 +174,59 @@ static const char *founding_problem(const struct member *m, struct mem *mem)
                        initial(m, flag), usual->spec->name, initial(usual, flag));
 }
 
+/* etcd compares the settings of a joining member with the member list, and logs all of that list.
+ */
+static const char *joining_problem(const struct member *m, struct mem *mem)
+{
+    const struct member_view *view = m->view;
+    if (view->running || view->last_lines == NULL ||
+        strstr(view->last_lines, "error validating peerURLs") == NULL) {
+        return NULL;
+    }
+    if (view->peer_urls != NULL && strchr(view->peer_urls, ',') == NULL &&
+        strcmp(view->peer_urls, present(m, OWN_URL)) != 0) {
+        return text_printf(mem, "has " OWN_URL "=%s, but the member list has it at %s",
+                           present(m, OWN_URL), view->peer_urls);
+    }
+    return text_printf(mem,
+                       "has " CLUSTER "=%s, which differs from the member list; use the value that "
+                       "`member add` prints",
+                       present(m, CLUSTER));
+}
+
+bool given_peers_was_emptied(const struct member *m)
+{
+    return was_started(m) && m->view->wiped && m->scripted->initial_flags.count > 0 &&
+           m->started_ns >= m->loaded_ns;
+}
+
+const char *given_peers_wrong_data(const struct member *m)
+{
+    const struct journal *journal = m->cluster->journal;
+    if (!was_started(m)) {
+        return NULL;
+    }
+    if (member_is_new(m) && m->source != SIZE_MAX && m->source != m->index) {
+        return text_printf(journal->mem, "on a copy of the data of %s",
+                           journal->members[m->source].spec->name);
+    }
+    for (size_t i = 0; i < journal->member_count && is_founder(m); i++) {
+        const struct member_view *other = &journal->members[i];
+        if (other->running && other->published && other->epoch < m->view->epoch) {
+            return strcmp(present(m, STATE), "new") == 0
+                       ? "with " STATE "=new, which has founded another cluster"
+                       : "on the data of a cluster that an earlier start had founded";
+        }
+    }
+    return NULL;
+}
+
 /* Returns a clause that follows the member's name; NULL: its settings explain nothing. */
 static const char *problem_of(const struct member *m, struct mem *mem)
 {
     const char *problem = own_entry_problem(m, mem);
     problem = problem != NULL ? problem : founding_problem(m, mem);
+    problem = problem != NULL ? problem : joining_problem(m, mem);
     if (problem != NULL || !m->view->running) {
         return problem;
     }

@@ -15,8 +15,6 @@ static inline int64_t cluster_now(const struct cluster *cluster)
 }
 
 /* process.c */
-/* Returns initial-cluster for ETCD_INITIAL_CLUSTER. */
-const char *flag_of_variable(struct mem *mem, const char *variable);
 /* Returns the last value of the flag. */
 const char *flag_value_or(const struct flag_list *flags, const char *name, const char *otherwise);
 /* Returns a program name, --NAME=VALUE for each flag, and NULL. */

@@ -6,6 +6,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "journal/runbook.h"
 #include "systemd/values.h"
 #include "unit.h"
 
@@ -313,19 +314,33 @@ static void redirect_log(struct mem *mem, struct words *words)
     }
 }
 
+/* Logs why the unit cannot run its program, and keeps that for the findings. */
+static void log_early_failure(struct unit *u, const char *error)
+{
+    struct journal *journal = u->host->journal;
+    const size_t member = u->host->member->index;
+    unit_log(u, "%s: %s", u->name, error);
+    journal->runbook->failed_units[member].error =
+        text_printf(journal->mem, "%s: %s", u->name, error);
+    journal->runbook->failed_units[member].time_ns = journal_now(journal);
+}
+
 /* Returns the code with which the command exits before its program runs, or 0. */
 static int early_exit_code(struct unit *u, const char *program, bool has_sandbox)
 {
     struct host *host = u->host;
     const char *missing = u->main > 0 ? NULL : unit_sandbox_build(u);
     if (missing != NULL && has_sandbox) {
-        unit_log(u, "%s: Failed to set up mount namespacing: %s: No such file or directory",
-                 u->name, missing);
+        log_early_failure(
+            u, text_printf(host->journal->mem,
+                           "Failed to set up mount namespacing: %s: No such file or directory",
+                           missing));
         return EXIT_NAMESPACE;
     }
     const char *path = files_find_program(host, host->init, program, SYSTEM_PATH ":/path");
     if (path == NULL || (has_sandbox && unit_sandbox_check(u, path, false) != 0)) {
-        unit_log(u, "%s: Failed to locate executable %s", u->name, program);
+        log_early_failure(
+            u, text_printf(host->journal->mem, "Failed to locate executable %s", program));
         return AGENT_NO_EXEC;
     }
     return 0;
@@ -340,7 +355,7 @@ enum unit_result unit_spawn(struct unit *u, const struct systemd_command *line)
     const struct account account = account_of(u);
     struct words own = {0};
     if (!add_vars(u, account, &own)) {
-        unit_log(u, "%s: Failed to load environment files: No such file or directory", u->name);
+        log_early_failure(u, "Failed to load environment files: No such file or directory");
         return RESULT_RESOURCES;
     }
     redirect_log(host->mem, &own);

@@ -134,6 +134,9 @@ static void read_message(struct timeline *t, const struct client_event *event, c
         const Etcdserverpb__AlarmRequest *alarm = request;
         const bool reads = alarm->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__GET;
         change->what = reads ? NULL : "changes an alarm";
+        if (alarm->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE) {
+            change->space_step = SPACE_DISARMING;
+        }
     } else if (method == &client_txn) {
         struct write_search search = {{find_write}, false};
         message_visit(request, &search.visitor);
@@ -153,6 +156,8 @@ bool request_change(struct timeline *t, const struct watched_connection *c,
         if (event->method == call_methods[writers[i].method]) {
             change->what = writers[i].what;
             change->is_of_auth = writers[i].is_of_auth;
+            change->space_step =
+                writers[i].method == METHOD_COMPACT ? SPACE_COMPACTION : SPACE_NONE;
             return true;
         }
     }
@@ -164,6 +169,8 @@ bool request_change(struct timeline *t, const struct watched_connection *c,
     }
     if (event->method == &client_defragment) {
         change->what = text_printf(t->journal->mem, "defragments %s", c->server->name);
+        change->space_step = SPACE_DEFRAGMENTATION;
+        change->defragmented = runbook_member_on(t, c->server);
         return true;
     }
     ProtobufCMessage *request = NULL;

@@ -4,8 +4,10 @@
 #include "cluster/scripts.h"
 #include "journal/runbook.h"
 #include "phases/phases.h"
+#include "scenario/etcd_settings.h"
 
-#define LOOK_AGAIN_NS (250 * MS_NS)
+#define LOOK_AGAIN_NS  (250 * MS_NS)
+#define LOG_OF_REMOVAL "permanently removed"
 
 struct member_survey survey_of(const struct journal *journal, index_t committed)
 {
@@ -41,17 +43,31 @@ static bool may_improve(const struct journal *journal)
     return false;
 }
 
+static bool has_logged(const struct member *m, const char *words)
+{
+    return m->node != NULL && text_find(task_output(m->node, ENV_STDERR), words) >= 0;
+}
+
 const char *survey_hindrance(const struct member *m)
 {
-    const struct slice log = m->node != NULL ? task_output(m->node, ENV_STDERR) : slice_str("");
-    if (text_find(log, "permanently removed") >= 0) {
+    if (has_logged(m, LOG_OF_REMOVAL)) {
         return "its data is that of a removed member";
     }
-    if (text_find(log, "cluster ID mismatch") >= 0) {
-        return "it logs a cluster ID mismatch; a member joins with an empty data directory and "
-               "initial-cluster-state=existing";
+    if (!has_logged(m, "cluster ID mismatch")) {
+        return NULL;
     }
-    return NULL;
+    /* Without a cluster that serves, there is none to join, and the data may be the only copy. */
+    return (m->cluster->journal->survey.serving & ~bit(m->index)) == 0
+               ? "it logs a cluster ID mismatch"
+               : "it logs a cluster ID mismatch; a member joins with an empty data directory and "
+                 "initial-cluster-state=existing";
+}
+
+/* etcd also logs a variable of its own as unknown if that is empty. */
+static bool is_emptied_setting(struct mem *mem, const char *name, struct slice rest_of_line)
+{
+    const bool is_empty = rest_of_line.len == 0 || slice_starts_with(rest_of_line, "\"");
+    return is_empty && etcd_setting_find(flag_of_variable(mem, name)) != NULL;
 }
 
 /* Appends the names that the member logs as unknown and the list lacks. Returns true if it logs
@@ -68,6 +84,9 @@ static bool add_unknown_variables(struct journal *journal, const struct member *
         }
         struct slice assignment = slice_from(line, (size_t)at);
         const char *name = journal_value(journal, slice_cut(&assignment, '='));
+        if (is_emptied_setting(journal->mem, name, assignment)) {
+            continue;
+        }
         size_t known = 0;
         while (known < names->count && strcmp(names->items[known], name) != 0) {
             known++;
@@ -108,6 +127,12 @@ static void read_logs(const struct timeline *t)
     for (size_t i = 0; i < t->member_count; i++) {
         all[i] =
             (t->journal->survey.serving & bit(i)) == 0 ? survey_hindrance(&t->members[i]) : NULL;
+        if (t->s->runbook && (t->journal->survey.serving & bit(i)) == 0) {
+            t->journal->runbook->wrong_data[i] = has_logged(&t->members[i], LOG_OF_REMOVAL)
+                                                     ? "on the data of a removed member"
+                                                     : given_peers_wrong_data(&t->members[i]);
+            t->journal->runbook->emptied |= given_peers_was_emptied(&t->members[i]) ? bit(i) : 0;
+        }
     }
     t->journal->runbook->hindrances = all;
     if (t->s->runbook) {

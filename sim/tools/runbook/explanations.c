@@ -84,7 +84,14 @@ static void write_why_down(const struct journal *journal, const struct member_vi
                            struct last_order last, struct buf *out)
 {
     buf_printf(out, "%s is down: ", m->spec->name);
-    if (last.change != NULL && last.change->kind == CHANGE_STOP) {
+    const char *unit_error = journal->runbook->failed_units[m->index].error;
+    if (unit_error != NULL &&
+        (last.change == NULL ||
+         (last.change->kind == CHANGE_STOP &&
+          last.change->time_ns <= journal->runbook->failed_units[m->index].time_ns))) {
+        buf_add_str(out, "etcd was not started, and systemd logs ");
+        text_printable(out, slice_str(unit_error));
+    } else if (last.change != NULL && last.change->kind == CHANGE_STOP) {
         buf_printf(out, "command %zu stopped it, and none started it again", last.command + 1);
     } else if (last.change != NULL && was_made_to_fail(journal->runbook, last)) {
         buf_printf(out, "the fault failed its start by command %zu, and none tried again",

@@ -72,7 +72,7 @@ struct restore_process {
 
 enum left_kind {
     LEFT_DATABASE,
-    LEFT_DAMAGED, /* a database or an archive that is corrupt or cut off */
+    LEFT_DAMAGED, /* a database or an archive that is corrupt or cut off, or lacks_keys */
     LEFT_ARCHIVE,
     LEFT_OPAQUE /* Quorate cannot tell what it holds */
 };
@@ -86,6 +86,7 @@ struct left_file {
     const struct database_content *content; /* LEFT_DATABASE */
     size_t restored_among;                  /* it is in a restored directory that was never used */
     const char *unpacker;                   /* LEFT_ARCHIVE: a command that prints its content */
+    bool lacks_keys; /* it is an intact database without the bucket of etcd's v3 keys */
 };
 
 struct left_files {

@@ -27,6 +27,14 @@ enum change_kind {
     CHANGE_STOP /* a signal that ends the member */
 };
 
+/* The requests that free space, in the order in which they end the alarm NOSPACE. */
+enum space_step {
+    SPACE_NONE,
+    SPACE_COMPACTION,
+    SPACE_DEFRAGMENTATION,
+    SPACE_DISARMING
+};
+
 struct runbook_change {
     enum change_kind kind;
     int64_t time_ns; /* of a request: when it was sent */
@@ -38,6 +46,8 @@ struct runbook_change {
     bool is_removal;   /* of that file */
     bool is_of_auth;   /* a request that changes users, roles, or whether authentication is on */
     int64_t revoked_lease; /* 0: none */
+    enum space_step space_step;
+    size_t defragmented; /* the member of SPACE_DEFRAGMENTATION; SIZE_MAX: not known */
 };
 
 /* A task or handler of Ansible, as it runs for one host of the inventory. */
@@ -138,6 +148,13 @@ struct runbook_trial {
     ARRAY(struct member_reboot) reboots;
 };
 
+/* A mistake that was observed, and that explains the later failures of some members. */
+struct runbook_mistake {
+    uint64_t members;
+    int64_t time_ns;
+    const char *text; /* what has happened, and on a second line what to do */
+};
+
 struct runbook_record {
     struct runbook_start start;
     struct runbook_opening opening;
@@ -145,6 +162,18 @@ struct runbook_record {
     struct runbook_trial trial;
     /* For each member, once the survey is taken: why its peers refuse it; NULL: they do not. */
     const char **hindrances;
+    /* For each member that does not serve: why its last start cannot have joined a cluster, such as
+     * "on the data of a removed member"; NULL: no reason was seen. */
+    const char *wrong_data[SCENARIO_MEMBERS_MAX];
+    uint64_t
+        emptied; /* the members that have had data, were started without, and have not served */
+    /* For each member: the last unit of its machine that could not run its program. */
+    struct {
+        const char *error; /* NULL: there is none */
+        int64_t time_ns;
+    } failed_units[SCENARIO_MEMBERS_MAX];
+    /* For each member: the file with a CA that it needs now, and has not loaded; NULL: none. */
+    const char *unloaded_cas[SCENARIO_MEMBERS_MAX];
     /* The settings that keep members from serving, a line for each; NULL: none was found. */
     const char *wrong_settings;
     /* For each member: a unit that the script last started without loading its changed files. */
@@ -165,11 +194,13 @@ struct runbook_record {
     /* What the checkers have found. */
     bool is_backup; /* it leaves a usable backup, and does not change the cluster */
     size_t culprit; /* the number of the command that has broken a rule; 0: none */
+    ARRAY(struct runbook_mistake) mistakes;
 };
 
 struct journal;
 
-/* To be called after the checkers. Of failures with the same verdict, the first names the run. */
+/* To be called after the checkers. Of failures with the same verdict, the first names the run. A
+ * failure that one of `mistakes` explains begins with its text. */
 void runbook_put_cause_first(struct journal *journal);
 
 /* Returns the command as findings name it, with its task and machine. */

@@ -14,6 +14,8 @@
 struct database_content *content_of_bytes(struct journal *journal, struct slice file);
 struct database_content *content_of_file(struct journal *journal, const struct machine *machine,
                                          const char *path);
+/* True if the file is an intact database without the bucket of etcd's v3 keys. */
+bool backup_lacks_keys(const struct machine *machine, const char *path);
 /* Appends a file of the machine's disk, up to BACKUP_BYTES_MAX. */
 void backup_copy_file(const struct machine *machine, const char *path, struct buf *out);
 /* Adds the snapshot to the journal, with the content of the file. Returns false if that is none. */

@@ -47,8 +47,15 @@ bool member_launch(struct member *m, const struct member_launch *launch);
  * its data directory. */
 struct flag_list member_initial_variables(const struct member *m);
 
+/* Returns initial-cluster for ETCD_INITIAL_CLUSTER. */
+const char *flag_of_variable(struct mem *mem, const char *variable);
+
 /* True if the settings that a runbook has given the members rule out any leader. */
 bool given_peers_cannot_meet(const struct cluster *cluster);
+/* Returns the member's entry for runbook_record.wrong_data, as far as its files tell. */
+const char *given_peers_wrong_data(const struct member *m);
+/* True for a member of runbook_record.emptied. */
+bool given_peers_was_emptied(const struct member *m);
 /* Returns a line for each of these members whose settings keep it from serving; NULL: none. */
 const char *given_peers_explain(const struct cluster *cluster, uint64_t members);
 

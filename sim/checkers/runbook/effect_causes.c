@@ -139,7 +139,8 @@ static const char *despite_restart(const struct comparison *c, const struct find
         *advice = "install the new etcd at the path that the unit executes (`systemctl cat`)";
         return "the file that it executes has this version";
     }
-    if (has_changed && fact->is_given) {
+    const bool is_given = fact != NULL && fact->is_given;
+    if (has_changed && is_given) {
         *advice = differs_by_unit(c, fact)
                       ? "the values differ only by their unit: MB and GB are powers of 1000, MiB "
                         "and GiB of 1024"
@@ -152,13 +153,12 @@ static const char *despite_restart(const struct comparison *c, const struct find
         *advice = "write the setting into that file, and only once";
         return text_printf(c->journal->mem, "it reads only %s, which %s",
                            printable(c->journal, file),
-                           fact->is_given ? "has this value" : "lacks the setting");
+                           is_given ? "has this value" : "lacks the setting");
     }
     *advice = "check that the edit writes the setting, that the unit reads that file (`systemctl "
               "cat`), and "
               "that no later line or file overrides it";
-    return fact->is_given ? "its process got this value"
-                          : "its process got no such flag or variable";
+    return is_given ? "its process got this value" : "its process got no such flag or variable";
 }
 
 /* A leaf certificate needs no restart. */

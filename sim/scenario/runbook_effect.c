@@ -98,7 +98,7 @@ static const char *read_member(struct reading *r, const char *word, uint64_t *se
         return NULL;
     }
     const char *mistake = find_machine(r, word, &index);
-    *set |= mistake == NULL ? bit(index) : 0;
+    *set |= index != SIZE_MAX ? bit(index) : 0;
     if ((r->effect->added & r->effect->learners) != 0) {
         return text_printf(r->mem, "%s cannot be both a voter, as `add` says, and a `learner`",
                            word);

@@ -219,7 +219,7 @@ struct difference difference_of(const struct journal *journal, const struct clus
     struct state_comparison c = {
         .journal = journal, .mem = journal->mem, .before = before, .after = after};
     add_gaps(&c);
-    /* Without its list, it is not known who has joined or left. */
+    /* Without a member list, it is not known which members have joined or left. */
     if (state_find_gap(before, TOPIC_MEMBERS, NULL, STATE_CLUSTER) == NULL &&
         state_find_gap(after, TOPIC_MEMBERS, NULL, STATE_CLUSTER) == NULL) {
         for (enum state_topic topic = TOPIC_MEMBERS; topic <= TOPIC_CERTIFICATES; topic++) {

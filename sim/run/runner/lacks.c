@@ -205,8 +205,8 @@ static bool shows_member(const struct lack *lack)
 }
 
 /* A guard that gets an error in place of the member's state lets the runbook go on. Other lacks,
- * such as that of a command for notifications, are only named. So is a tool whose error nobody has
- * seen, because the script may have looked for it and used another. */
+ * such as that of a command for notifications, are only named. So is a tool whose error the script
+ * discards, because it may have looked for that tool and used another. */
 static void check_guards(struct run *run)
 {
     struct journal *journal = run->journal;

@@ -3,6 +3,8 @@
 #include "base/hash.h"
 #include "reading.h"
 
+#define CLAIM "PersistentVolumeClaim"
+
 /* Finds the first field in which two trees differ for the API server. */
 struct comparison {
     struct reading *r;
@@ -251,13 +253,64 @@ static void keep_history_limit(struct reading *r, const struct object *installed
     }
 }
 
+/* Kubernetes fills in these fields of a claim, so a first value may be the one that it has. */
+static void keep_claim_field(struct reading *r, const struct object *installed, const char *key)
+{
+    const struct object *o = r->current;
+    const struct tree *now = tree_get(tree_get(o->tree, "spec"), key);
+    const struct tree *before = tree_get(tree_get(installed->tree, "spec"), key);
+    const bool was_unset =
+        is_absent(before) || (strcmp(key, "volumeName") == 0 && before->len == 0);
+    if (!was_unset || is_absent(now) || (before != NULL && tree_hash(now) == tree_hash(before))) {
+        keep_field(r, installed, "spec", key);
+    } else if (!reading_leaves_out(r, "Field", key)) {
+        reading_omit(r, now, MANIFEST_ON_UPGRADE,
+                     "Kubernetes refuses the immutable `spec.%s` unless the claim %s has got that "
+                     "value by itself; if it has, pass --leave-out Field/%s",
+                     key, o->name, key);
+    }
+}
+
+static const struct tree *requests_of(const struct object *claim)
+{
+    return tree_get(tree_get(tree_get(claim->tree, "spec"), "resources"), "requests");
+}
+
+static void keep_claim(struct reading *r, const struct object *installed)
+{
+    static const char *const filled_in[] = {"storageClassName", "volumeName", "dataSource",
+                                            "dataSourceRef"};
+    for (size_t i = 0; i < COUNT(filled_in); i++) {
+        keep_claim_field(r, installed, filled_in[i]);
+    }
+    const struct tree *now = requests_of(r->current);
+    const struct tree *before = requests_of(installed);
+    const uint64_t size = field_quantity(r, now, "storage");
+    const uint64_t former = field_quantity(r, before, "storage");
+    if (size < former) {
+        reading_flaw(r, "refused-storage");
+        reading_fail(r, now,
+                     "the upgrade lowers `spec.resources.requests.storage` of the claim %s from "
+                     "%s to %s, which Kubernetes refuses; keep the installed value",
+                     installed->name, words_of(tree_get(before, "storage"), r->mem),
+                     words_of(tree_get(now, "storage"), r->mem));
+    } else if (size > former) {
+        reading_warn(r,
+                     "the upgrade enlarges the claim %s, which Kubernetes refuses unless its "
+                     "storage class has allowVolumeExpansion",
+                     installed->name);
+    }
+}
+
 static void check_update(struct reading *r, const struct object *installed)
 {
     static const struct {
         const char *kinds;
         const char *parent;
         const char *key;
-    } immutable[] = {{"StatefulSet Deployment DaemonSet", "spec", "selector"},
+    } immutable[] = {{"StatefulSet Deployment DaemonSet " CLAIM, "spec", "selector"},
+{CLAIM, "spec", "accessModes"},
+{CLAIM, "spec", "volumeMode"},
                      {"StatefulSet", "spec", "serviceName"},
                      {"StatefulSet", "spec", "volumeClaimTemplates"},
                      {"StatefulSet", "spec", "podManagementPolicy"},
@@ -276,6 +329,8 @@ static void check_update(struct reading *r, const struct object *installed)
         keep_cluster_ip(r, installed);
     } else if (strcmp(kind, "StatefulSet") == 0) {
         keep_history_limit(r, installed);
+    } else if (strcmp(kind, CLAIM) == 0) {
+        keep_claim(r, installed);
     }
 }
 
@@ -308,16 +363,48 @@ static void keep_stores(struct reading *r, const struct reading *installed)
 {
     TREE_EACH (now, tree_get(r->pod_spec, "volumes")) {
         const char *store = store_of(r, now);
-        TREE_EACH (before, store != NULL ? tree_get(installed->pod_spec, "volumes") : NULL) {
+        TREE_EACH (before, tree_get(installed->pod_spec, "volumes")) {
             const char *former = store_of(r, before);
             const char *name = field_text(r, now, "name", "");
             const bool has_same_name = strcmp(name, field_text(r, before, "name", "")) == 0;
-            if (former != NULL && has_same_name != (strcmp(store, former) == 0)) {
+            if (former != NULL && has_same_name != (store != NULL && strcmp(store, former) == 0)) {
                 reading_omit(r, now, MANIFEST_ON_UPGRADE,
                              "the upgrade gives the volume %s another name, claim or path, which "
                              "is not simulated; test it with volumeClaimTemplates",
                              name);
             }
+        }
+    }
+}
+
+/* Helm deletes a claim that only the installed release has. Kubernetes then removes it as soon as
+ * no pod uses it. */
+static void keep_used_claim(struct reading *r, const struct reading *installed, const char *name,
+                            const struct tree *use)
+{
+    const struct object *before = object_find(installed, CLAIM, name);
+    const struct object *now = object_find(r, CLAIM, name);
+    if (before != NULL && !object_is_kept(before) && (now == NULL || hook_events(now) != NULL)) {
+        reading_flaw(r, "deleted-claim");
+        reading_fail(r, use,
+                     "Helm deletes the claim %s, because the new release no longer has it, so its "
+                     "data goes with the pod that uses it; keep it in the chart, or first release "
+                     "it with the annotation `helm.sh/resource-policy: keep`",
+                     name);
+    }
+}
+
+static void keep_used_claims(struct reading *r, const struct reading *installed)
+{
+    TREE_EACH (volume, tree_get(r->pod_spec, "volumes")) {
+        const struct tree *claim = field_map(r, volume, "persistentVolumeClaim");
+        keep_used_claim(r, installed, field_text(r, claim, "claimName", ""), volume);
+    }
+    TREE_EACH (claim, tree_get(tree_get(r->set->tree, "spec"), "volumeClaimTemplates")) {
+        const char *name = field_text(r, tree_get(claim, "metadata"), "name", "");
+        for (size_t i = 0; i < MIN(r->manifest->replicas, installed->manifest->replicas); i++) {
+            keep_used_claim(r, installed, text_printf(r->mem, "%s-%s-%zu", name, r->set->name, i),
+                            claim);
         }
     }
 }
@@ -338,6 +425,7 @@ void changes_check(struct reading *r, const struct reading *installed)
 {
     keep_stateful_set(r, installed);
     keep_stores(r, installed);
+    keep_used_claims(r, installed);
     images_check_upgrade(r, installed);
     select_installed_pods(r, installed);
     /* Helm replaces a hook, and does not update it. */

@@ -124,6 +124,41 @@ class Refusals(Case):
             self.check(f"timeline: [{steps}]", OLD, words, code=INVALID)
 
 
+def with_claim(text, name="own", annotations=None, **spec):
+    return plus(text, "PersistentVolumeClaim", metadata={"name": name, "annotations": annotations}, spec={**CLAIM, **spec})
+
+
+class Claims(Case):
+    USER = manifest(POD, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "own"}}],
+                    stateful_set={"volumeClaimTemplates": []})
+
+    def upgrade(self, old, new, *lines, code=0):
+        return super().upgrade(old, new, *lines, code=code, options=("--leave-out", "Volume/data") if "claimName" in old else ())
+
+    def test_a_claim_in_use_may_leave_the_release_only_if_helm_keeps_it(self):
+        self.upgrade(with_claim(self.USER), self.USER, "pod/upgrade/deleted-claim", "deletes the claim own", code=UNMET)
+        self.upgrade(with_claim(OLD, "data-etcd-0"), OLD, "deletes the claim data-etcd-0", code=UNMET)
+        kept = with_claim(self.USER, annotations={"helm.sh/resource-policy": "keep"})
+        self.upgrade(with_claim(kept, "unused"), self.USER)
+
+    def test_an_empty_dir_does_not_inherit_the_data_of_a_claim(self):
+        new = self.USER.replace('"persistentVolumeClaim": {"claimName": "own"}', '"emptyDir": {}')
+        self.upgrade(with_claim(self.USER), new, "another name, claim or path", code=UNDECIDED)
+
+    def test_a_claim_can_only_grow(self):
+        old = with_claim(OLD, storageClassName="fast")
+        for field, spec in (("storageClassName", {"storageClassName": "slow"}),
+                            ("accessModes", {"accessModes": ["ReadWriteMany"]}),
+                            ("storage", {"resources": {"requests": {"storage": "1G"}}})):
+            new = with_claim(OLD, **{"storageClassName": "fast", **spec})
+            self.upgrade(old, new, f"fingerprint: pod/upgrade/refused-{field} ", code=UNMET)
+        self.upgrade(old, with_claim(OLD, storageClassName="fast", volumeMode="Filesystem",
+                                     resources={"requests": {"storage": "2Gi"}}), "allowVolumeExpansion")
+
+    def test_a_first_storage_class_may_be_the_default_one(self):
+        self.upgrade(with_claim(OLD), with_claim(OLD, storageClassName="fast"), "Field/storageClassName", code=UNDECIDED)
+
+
 class OnePod(Case):
     def test_the_difference_and_the_untested_image_are_shown(self):
         old = OLD.replace("v3.4.23", "v3.4.20").replace('"name": "etcd", "image"', '"name": "server", "image"')

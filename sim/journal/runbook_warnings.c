@@ -10,6 +10,12 @@ bool is_runbook_warning(const struct journal *journal, const struct caveat *cave
            (caveat->exemption == EXEMPTION_CHANGED_BY_RUNBOOK || caveat->kind == CAVEAT_UNFINISHED);
 }
 
+bool is_pod_warning(const struct journal *journal, const struct caveat *caveat)
+{
+    return caveat->kind == CAVEAT_PROBE_KILL ||
+           (caveat->kind == CAVEAT_UNFINISHED && pods_have_chart(&journal->options.apps.member));
+}
+
 bool is_restore_cost(const struct journal *journal, const struct caveat *caveat)
 {
     const struct cluster_states *states = journal->runbook->states;

@@ -148,21 +148,20 @@ static void print_counted(struct printing *t, const char *title, const char *tex
 /* True for the caveats that even short outputs print. */
 static bool is_prominent(const struct caveat *caveat)
 {
-    return caveat_distorts_metrics(caveat->kind) || caveat->kind == CAVEAT_APPLICATION ||
-           caveat->kind == CAVEAT_PROBE_KILL;
+    return caveat_distorts_metrics(caveat->kind) || caveat->kind == CAVEAT_APPLICATION;
 }
 
 /* True for the caveats that short outputs only count. */
 static bool is_minor(const struct journal *journal, const struct caveat *caveat)
 {
     return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat) &&
-           !is_about_runbook(journal, caveat);
+           !is_about_runbook(journal, caveat) && !is_pod_warning(journal, caveat);
 }
 
 static void print_prominent_caveats(struct printing *t)
 {
     ARRAY_EACH (caveat, t->journal->caveats) {
-        if (is_runbook_warning(t->journal, caveat) || caveat->kind == CAVEAT_PROBE_KILL) {
+        if (is_runbook_warning(t->journal, caveat) || is_pod_warning(t->journal, caveat)) {
             print_counted(t, LABEL_WARNING, caveat->text, 1);
         } else if (is_prominent(caveat)) {
             print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);

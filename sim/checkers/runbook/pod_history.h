@@ -5,6 +5,7 @@
 #include "impl.h"
 #include "journal/pods.h"
 
+#define PODS_FOR_RESTART 3 /* fewer have no quorum without one of them */
 #define DELETIONS (KIND(POD_EVENT_DELETED) | KIND(POD_EVENT_UPDATED) | KIND(POD_EVENT_SCALED_DOWN))
 #define REMOVAL_ADVICE \
     "remove the member of a pod that a scale-down deletes, in its preStop hook or before"
@@ -28,6 +29,7 @@ bool pod_was_hindered(const struct facts *facts, size_t member, int64_t from_ns,
 
 /* pod_probe_kills.c. To be called only if the pods pass their probes in the end. */
 void warn_of_probe_kills(struct journal *journal);
+void warn_of_unnoticed_loads(struct journal *journal);
 
 /* A request that may have changed the membership. */
 struct member_request {

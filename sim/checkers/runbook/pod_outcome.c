@@ -120,6 +120,7 @@ void check_pod_outcome(const struct facts *facts)
     struct journal *journal = facts->journal;
     if (journal->pods->have_all_served) {
         warn_of_probe_kills(journal);
+        warn_of_unnoticed_loads(journal);
     }
     if (!journal->pods->have_all_served || !journal->survey.is_taken) {
         return; /* the run has no pods, or has ended before they all served */

@@ -1,4 +1,5 @@
-/* Warns of probes that kill a pod which only has to wait: for a quorum, or for its database. */
+/* Warns of probes that kill a pod which only has to wait: for a quorum, or for its database.
+ * Also warns if no probe has noticed a slow start. */
 #include "base/text.h"
 #include "pod_history.h"
 
@@ -73,4 +74,20 @@ void warn_of_probe_kills(struct journal *journal)
             journal_add_caveat(journal, CAVEAT_PROBE_KILL, text, 1);
         }
     }
+}
+
+void warn_of_unnoticed_loads(struct journal *journal)
+{
+    if (!journal->pods->has_slowed_start || journal->pods->has_noticed_load ||
+        !pods_have_chart(&journal->options.apps.member) || journal_worst_failure(journal) != NULL ||
+        __builtin_popcountll(pod_replicas_at(journal, INT64_MAX)) < PODS_FOR_RESTART) {
+        return;
+    }
+    const char *text = text_printf(
+        journal->mem,
+        "the slow start has not tested readiness: no startup or readiness probe failed while etcd "
+        "loaded, for %llds or until its container was killed; unless one of them waits for the "
+        "member to serve, a longer load takes the quorum away in a rolling update",
+        (long long)(POD_LOAD_NS / SEC_NS));
+    journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
 }

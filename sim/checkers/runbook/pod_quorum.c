@@ -7,8 +7,6 @@
 #include "pod_history.h"
 #include "quorum_walk.h"
 
-#define PODS_FOR_RESTART 3 /* fewer have no quorum without one of them */
-
 struct pod_change {
     struct runbook_change change;
     const char *culprit;
@@ -361,10 +359,29 @@ static uint64_t ready_before_etcd(const struct walk *w, int64_t time_ns)
     return pods;
 }
 
+/* A member votes once it has found its leader. It serves only after that leader has committed its
+ * name, which takes seconds if the first proposal is lost. */
+static uint64_t with_leader(const struct walk *w, uint64_t starting, int64_t time_ns)
+{
+    uint64_t members = 0;
+    ARRAY_EACH (change, w->journal->roles) {
+        if (change->time_ns > time_ns || (starting & bit(change->member)) == 0) {
+            continue;
+        }
+        members &= ~bit(change->member);
+        if (!change->down && change->leader != 0 &&
+            change->time_ns > facts_started_ns(w->facts, change->member, time_ns)) {
+            members |= bit(change->member);
+        }
+    }
+    return members;
+}
+
 static const struct walk_subject subject = {.rule = RULE_POD_QUORUM,
                                             .cause_of_absence = cause_of_absence,
                                             .cause_of_role = cause_of_role,
                                             .unchecked = ready_before_etcd,
+.voting = with_leader,
                                             .why_kept_down = why_kept_down};
 
 /* Returns the pods that have been ready by this time. Without a chart they have no probes. */

@@ -40,6 +40,15 @@ static struct quorum_state state_as_polled(const struct oracle_sample *sample)
     return (struct quorum_state){sample, &sample->newest, working(sample) & sample->published};
 }
 
+/* Returns the members that do not serve clients yet, but take part in a quorum. */
+static uint64_t voting_early(const struct walk *w, const struct oracle_sample *sample)
+{
+    const uint64_t starting = working(sample) & ~sample->published;
+    return w->subject->voting != NULL && starting != 0
+               ? w->subject->voting(w, starting, sample->time_ns)
+               : 0;
+}
+
 /* Polls show late that a member serves, or that a removal is committed. A script may know both
  * earlier and act on them, so they count from one poll before (EXEMPTION_SEEN_LATE). */
 struct quorum_state walk_state_of(const struct walk *w, const struct oracle_sample *sample)
@@ -65,6 +74,10 @@ struct quorum_state walk_state_of(const struct walk *w, const struct oracle_samp
                 state.config = &later->newest;
             }
         }
+    }
+    /* Their votes help only if clients have another voter to ask. */
+    if ((state.up & quorum_voters(journal, &state)) != 0) {
+        state.up |= voting_early(w, sample);
     }
     return state;
 }
@@ -172,6 +185,10 @@ static struct cause advance(struct walk *w)
         if ((gone & bit(i)) == 0) {
             continue;
         }
+        if ((voting_early(w, w->now.sample) & bit(i)) != 0) {
+            keep_down(w, i, w->causes[i]); /* it has not stopped, but no voter serves any more */
+            continue;
+        }
         const struct cause absence = w->subject->cause_of_absence(w, i);
         keep_down(w, i, absence);
         if (absence.change != NULL && (quorum_voters(w->journal, &w->now) & bit(i)) != 0) {
@@ -199,7 +216,7 @@ int64_t walk_outage_end_ns(const struct walk *w)
 {
     for (const struct oracle_sample *s = w->now.sample; s < w->end; s++) {
         const struct quorum_state state = walk_state_of(w, s);
-        if (quorum_exists_with(w->journal, &state, state.up & s->published, s->open)) {
+        if (quorum_exists_with(w->journal, &state, state.up & (s->published | voting_early(w, s)), s->open)) {
             return s->time_ns;
         }
     }

@@ -31,6 +31,8 @@ struct walk_subject {
     /* Returns the members of which nobody had checked by this time whether they serve. NULL: none.
      */
     uint64_t (*unchecked)(const struct walk *w, int64_t time_ns);
+    /* Returns those of `starting` that already vote, although they serve no client. NULL: none. */
+    uint64_t (*voting)(const struct walk *w, uint64_t starting, int64_t time_ns);
     /* Returns why a member of `kept_down` is down, such as "after command 2". */
     const char *(*why_kept_down)(const struct walk *w, size_t member);
 };

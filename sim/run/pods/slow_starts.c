@@ -1,27 +1,26 @@
 /* `pods: {slow-start: true}`: the etcd of a pod that replaces another one loads its database
- * slowly.
+ * for POD_LOAD_NS, whatever its probes are.
  *
- * A readiness probe that looks only after the load has shown nothing, so the load waits for it.
- * Once the next pod has gone too early, it also waits until a larger cluster has lost its quorum.
- * It does not wait so long that another probe kills the container. */
+ * A startup or readiness probe that fails meanwhile holds the rollout back for any length of load,
+ * so that one ends after SLOW_START_NS. In a larger cluster, a load goes on while the rollout takes
+ * further pods down, until the quorum is lost. */
 #include "impl.h"
 #include "journal/member_sets.h"
 
-#define FIRST_LOOK_MAX_NS (25 * SEC_NS) /* for which a load waits for the readiness probe */
-#define READY_NS          (5 * SEC_NS)  /* for which it goes on in a pod that is ready */
-#define LOAD_MAX_NS       (2 * MIN_NS)
+#define NEXT_POD_NS (5 * SEC_NS) /* for which a load waits for one more pod to go */
+#define LOAD_MAX_NS (2 * MIN_NS)
 
-static bool has_failed_since(const struct pod_probe *probe, int64_t since_ns)
+/* True if a probe that keeps the pod from being ready has failed during its load. */
+static bool is_noticed(const struct pod *pod)
 {
-    return probe->failures > 0 && probe->failed_ns > since_ns;
-}
-
-/* True if one more failure of the probe ends the container, and a load can cause it. */
-static bool is_about_to_kill(const struct pod *pod, enum pod_probe_kind kind)
-{
-    const struct manifest_probe *spec = &pod->manifest->container.probes[kind];
-    return engine_is_set(&pod->probes[kind].next) && spec->handler.kind != HANDLER_TCP &&
-           pod->probes[kind].failures + 1 >= spec->failure_threshold;
+    const enum pod_probe_kind kinds[] = {POD_PROBE_STARTUP, POD_PROBE_READINESS};
+    for (size_t i = 0; i < COUNT(kinds); i++) {
+        const struct pod_probe *probe = &pod->probes[kinds[i]];
+        if (probe->failures > 0 && probe->failed_ns > pod->slow_start.since_ns) {
+            return !pod->is_ready;
+        }
+    }
+    return false;
 }
 
 /* True if several pods are away, and the others are still a quorum. */
@@ -40,17 +39,14 @@ static bool goes_on(struct slow_start *slow)
 {
     struct pod *pod = container_of(slow, struct pod, slow_start);
     const int64_t now_ns = journal_now(pod->t->journal);
-    if (is_about_to_kill(pod, POD_PROBE_STARTUP) || is_about_to_kill(pod, POD_PROBE_LIVENESS)) {
+    if (is_noticed(pod)) {
         return false;
     }
-    if (pod->is_ready) {
-        pod->overlap_ns = spares_several(pod->t->pods) ? now_ns : pod->overlap_ns;
-        return now_ns < MAX(pod->ready_ns, pod->overlap_ns) + READY_NS &&
-               now_ns < slow->since_ns + LOAD_MAX_NS;
+    if (pod->is_ready && spares_several(pod->t->pods)) {
+        pod->overlap_ns = now_ns;
     }
-    return now_ns < slow->since_ns + FIRST_LOOK_MAX_NS && !pod->post_start.is_busy &&
-           !has_failed_since(&pod->probes[POD_PROBE_STARTUP], slow->since_ns) &&
-           !has_failed_since(&pod->probes[POD_PROBE_READINESS], slow->since_ns);
+    return now_ns < MAX(slow->since_ns + POD_LOAD_NS, pod->overlap_ns + NEXT_POD_NS) &&
+ now_ns < slow->since_ns + LOAD_MAX_NS;
 }
 
 void pod_slow_down(struct pod *pod)
@@ -68,9 +64,11 @@ void pod_slow_down(struct pod *pod)
 static void look(struct pod *pod)
 {
     const bool had_begun = pod->slow_start.since_ns != NEVER_NS;
+    struct pod_record *record = pod->t->journal->pods;
+    record->has_noticed_load |= had_begun && is_noticed(pod);
     slow_start_look(&pod->slow_start);
     if (!had_begun && pod->slow_start.since_ns != NEVER_NS) {
-        pod->t->pods->has_slowed_start = true;
+        record->has_slowed_start = true;
         pod_tell(pod, "has opened its ports, and loads its database slowly");
     }
     pod->has_aborted_load = had_begun && pod->slow_start.member == NULL;
@@ -88,7 +86,7 @@ void pods_look(struct pods *pods)
 void pods_check_slow_starts(const struct pods *pods)
 {
     const struct scenario *s = pods->t->s;
-    if (s->pods_start_slowly && !pods->has_slowed_start) {
+    if (s->pods_start_slowly && !pods->t->journal->pods->has_slowed_start) {
         (void)journal_not_done(pods->t->journal, NOT_DONE_SKIPPED, s->pods_at.line,
                                "`slow-start` has slowed no start, because no pod has replaced "
                                "another one and started etcd");

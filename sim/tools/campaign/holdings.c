@@ -51,7 +51,7 @@ static int kind_of_line(const struct journal *journal, const struct caveat *cave
     if (caveat->kind == CAVEAT_APPLICATION) {
         return caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING;
     }
-    if (caveat->kind == CAVEAT_PROBE_KILL) {
+    if (is_pod_warning(journal, caveat)) {
         return LINE_POD_WARNING;
     }
     return is_runbook_warning(journal, caveat) ? LINE_RUNBOOK_WARNING : 0;

@@ -14,6 +14,7 @@ ROLLING = "timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s
 HEALTH = {"httpGet": {"path": "/health", "port": 2379}, "periodSeconds": 2}
 PORT = {"tcpSocket": {"port": 2379}}
 TOO_EARLY = "fingerprint: pod/quorum/ready-too-early"
+UNTESTED = "the slow start has not tested readiness"
 LOADS = "loads its database slowly"
 
 
@@ -37,7 +38,9 @@ class Readiness(SlowCase):
                   flags="--listen-client-urls=http://127.0.0.1:2379,http://$(hostname -i):2379")
 
     def test_a_probe_of_health_keeps_the_quorum(self):
-        self.assertEqual(self.roll(readinessProbe=HEALTH).count(LOADS), 3)
+        said = self.roll(readinessProbe=HEALTH)
+        self.assertEqual(said.count(LOADS), 3)
+        self.assertNotIn(UNTESTED, said)
 
     def test_a_single_pod_cannot_avoid_the_outage(self):
         self.roll(LOADS, "with fewer than three pods", replicas=1, readinessProbe=PORT)
@@ -91,10 +94,9 @@ class Kills(SlowCase):
                          livenessProbe=HEALTH)
         self.assertEqual(said.count(LOADS), 1)
 
-    def test_the_wait_for_a_late_readiness_probe_causes_no_kill(self):
-        said = self.roll(LOADS, replicas=1, readinessProbe={**HEALTH, "initialDelaySeconds": 40},
-                         livenessProbe={**HEALTH, "periodSeconds": 5})
-        self.assertNotIn("its container is stopped", said)
+    def test_a_liveness_probe_does_not_hide_a_late_probe_of_the_port(self):
+        self.roll(TOO_EARLY, code=UNMET, readinessProbe={**PORT, "initialDelaySeconds": 20},
+                  livenessProbe={**HEALTH, "periodSeconds": 10})
 
 
 class FurtherProbes(SlowCase):
@@ -107,8 +109,20 @@ class FurtherProbes(SlowCase):
         self.roll(readinessProbe={"exec": {"command": ["etcdctl", "endpoint", "health"]}, "periodSeconds": 5})
 
     def test_min_ready_seconds_has_to_outlast_the_load(self):
-        self.roll(TOO_EARLY, code=UNMET, min_ready=5)
-        self.roll(min_ready=15, readinessProbe=PORT)
+        self.roll(TOO_EARLY, code=UNMET, min_ready=20)
+        self.roll(UNTESTED, min_ready=30, readinessProbe=PORT)
+
+    def test_a_member_that_votes_before_it_serves_keeps_the_quorum(self):
+        self.roll(UNTESTED, readinessProbe={**PORT, "initialDelaySeconds": 26}, flags="--heartbeat-interval=100")
+
+    def test_a_kill_before_the_first_readiness_probe_is_no_silent_pass(self):
+        self.roll(UNTESTED, "killed a pod while its etcd loaded", livenessProbe=HEALTH,
+                  readinessProbe={**PORT, "initialDelaySeconds": 20})
+
+    def test_a_campaign_names_the_flaw_of_a_chart(self):
+        self.roll("cannot reach etcd-0", replicas=1, scenario=IDLE, pods="{}", flags="--advertise-client-urls=http://none:2379")
+        said = self.quorate("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
+        self.assertRegex(" ".join(said.split()), "warning: [^:]*cannot reach etcd-0")
 
     def test_a_startup_probe_of_health_makes_up_for_a_probe_of_the_port(self):
         self.roll(readinessProbe=PORT, startupProbe={**HEALTH, "failureThreshold": 30})

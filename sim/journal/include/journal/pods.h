@@ -7,9 +7,11 @@
 #include <stdint.h>
 
 #include "base/array.h"
+#include "base/duration.h"
 #include "journal/prediction.h"
 
 #define POD_SLOW_START "slow-start" /* the kind of the fault in which a pod loads its database */
+#define POD_LOAD_NS (25 * SEC_NS) /* for which it loads unless a probe notices that */
 
 enum pod_event_kind {
     POD_EVENT_REPLICAS, /* their first value, or a change; before the events that follow from it */
@@ -64,6 +66,8 @@ struct pod_record {
      * after the timeline. */
     ARRAY(struct oracle_sample) later_samples;
     bool have_all_served; /* after the faults */
+    bool has_slowed_start;
+    bool has_noticed_load; /* a startup or readiness probe has failed during a slow start */
 };
 
 struct journal;

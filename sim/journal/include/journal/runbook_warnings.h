@@ -7,6 +7,8 @@
 #include "journal/journal.h"
 
 bool is_runbook_warning(const struct journal *journal, const struct caveat *caveat);
+/* True for a flaw of a chart that does not fail the run. Campaigns print its text too. */
+bool is_pod_warning(const struct journal *journal, const struct caveat *caveat);
 /* True for the outage of a restore and the writes that it drops, where the run has a difference to
  * show them in. They are no warnings, because a correct restore has both. */
 bool is_restore_cost(const struct journal *journal, const struct caveat *caveat);

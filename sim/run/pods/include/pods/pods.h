@@ -113,7 +113,6 @@ struct pods {
     bool lacks_manifest;            /* the chart cannot run at the size that the scenario wants */
     struct rendered failed_upgrade; /* if that is the chart's fault */
     int64_t failed_upgrade_ns;
-    bool has_slowed_start;
     struct timeline *t;
     struct engine_event reconcile;
     struct engine_event stuck;

@@ -209,15 +209,6 @@ static unsigned occasions_of_command(const struct image *image, const struct man
                                                         : when_run | MANIFEST_ON_FAILURE;
 }
 
-static const char *absence_words(enum image_shell shell)
-{
-    switch (shell) {
-    case SHELL_NONE: return "has no shell";
-    case SHELL_UNKNOWN: return "is not known to have a shell";
-    default: return "is not given";
-    }
-}
-
 static void check_stand_in(struct reading *r, const struct tree *t, const struct image *image,
                            const struct manifest_container *c)
 {
@@ -232,11 +223,17 @@ static void check_stand_in(struct reading *r, const struct tree *t, const struct
                      "the init container %s runs %s of %s; pass --image %s=DIR, or --leave-out "
                      "Container/%s to test without it",
                      c->name, c->args.items[0], image->reference, c->name, c->name);
+    } else if (occasions != 0 && image->shell == SHELL_NONE) {
+        reading_omit(r, tree_get(t, "image"), occasions,
+                     "the container %s runs other programs than etcd's, and %s has no shell, so "
+                     "they fail in Kubernetes; run only etcd and etcdctl, or use an image with a "
+                     "shell. If yours has one, pass --image %s=DIR, or --leave-out Image/%s",
+                     c->name, image->reference, c->name, c->name);
     } else if (occasions != 0) {
         reading_omit(r, tree_get(t, "image"), occasions,
                      "the container %s runs other programs than etcd's, and %s %s; pass --image "
                      "%s=DIR, or --leave-out Image/%s to use those of this machine",
-                     c->name, image->reference, absence_words(image->shell), c->name, c->name);
+                     c->name, image->reference, image->shell == SHELL_UNKNOWN ? "is not known to have a shell" : "is not given", c->name, c->name);
     }
 }
 
@@ -304,11 +301,6 @@ static bool has_livez(unsigned long version)
     return version >= VERSION(5, 11) || (MINOR(version) == 4 && version >= VERSION(4, 29));
 }
 
-bool etcd_has_livez(const char *version)
-{
-    return has_livez(etcd_version_of(version));
-}
-
 /* Returns a flag on a command line of etcd that the version under test lacks, or NULL. */
 static const char *find_unknown_flag(struct reading *r)
 {
@@ -342,6 +334,7 @@ void images_compare_versions(struct reading *r)
     const struct target *target = r->options->target;
     const unsigned long tested = etcd_version_of(target->version);
     const bool runs_own = image.given != NULL && strchr(target->name, '=') == NULL;
+    r->manifest->has_livez = has_livez(runs_own ? tested : image.version);
     if (runs_own || image.version == tested) {
         return;
     }

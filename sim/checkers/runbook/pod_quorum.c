@@ -258,15 +258,24 @@ struct flaw {
     const char *advice;
 };
 
+/* All versions of etcd have /health. It needs a quorum, so pods must not wait for it to be created
+ * or to get their names. */
 static const char *readiness_advice(struct journal *journal, const struct pod_event *ready)
 {
-    if (ready->probe == NULL) {
-        return "without a readiness probe a pod is ready at once; add one for /readyz or /health";
-    }
-    return text_printf(journal->mem,
-                       "the readiness probe (%s) passes before the member serves as a voter; use "
-                       "/readyz or /health",
-                       ready->handler);
+    const char *flaw =
+        ready->probe == NULL
+            ? "without a readiness probe a pod is ready at once"
+            : text_printf(journal->mem,
+                          "the readiness probe (%s) passes before the member serves as a voter",
+                          ready->handler);
+    const char *remedy =
+        ready->is_ordered
+            ? "set minReadySeconds above the longest start, or probe /health with "
+              "podManagementPolicy Parallel and publishNotReadyAddresses; with OrderedReady that "
+              "probe is a deadlock, and a release can change the policy only after `kubectl delete "
+              "statefulset --cascade=orphan`"
+            : "probe /health, with publishNotReadyAddresses in the headless Service";
+    return text_printf(journal->mem, "%s; %s", flaw, remedy);
 }
 
 /* Returns why the cluster cannot spare the pod that is deleted. */
@@ -318,7 +327,7 @@ static struct flaw flaw_of(const struct walk *w, const struct pod_change *c)
     if (c->event->kind == POD_EVENT_PROBE_KILL) {
         return (struct flaw){
             "probe",
-            "probe only the pod's own member, at a port and path that it serves, such as /livez"};
+            "probe only the pod's own member, at a port and path that its version of etcd serves"};
     }
     return flaw_of_deletion(w, c->event);
 }

@@ -121,7 +121,7 @@ static int64_t patience_ns(const struct pods *pods)
     if (pods_have_split(pods)) {
         return SEC_NS;
     }
-    return PATIENCE_NS + (pods_are_hopeless(pods) ? 0 : pods_delay_ns(pods));
+    return PATIENCE_NS + (pods_are_hopeless(pods) ? 0 : pods_useful_delay_ns(pods));
 }
 
 static void on_stuck(struct engine_event *event)

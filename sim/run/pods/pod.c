@@ -28,6 +28,8 @@ void pod_tell(struct pod *pod, const char *text)
 void pod_record(struct pod *pod, struct pod_event event)
 {
     event.member = pod->m->index;
+    event.has_livez = pod->t->pods->manifest->has_livez;
+    event.is_ordered = pod->t->pods->manifest->is_ordered;
     journal_add_pod_event(pod->t->journal, event);
 }
 

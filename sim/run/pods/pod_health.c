@@ -7,6 +7,7 @@
 #include "pods/container.h"
 
 #define EXITS_MAX 4
+#define STARTED_NS (10 * SEC_NS)
 #define SPLIT_NS  (10 * SEC_NS)
 
 static bool has_serving_voter(const struct pod *pod)
@@ -50,6 +51,50 @@ bool pods_are_hopeless(const struct pods *pods)
         loops++;
     }
     return loops > 0;
+}
+
+/* Returns the pod that OrderedReady creates only when this one is ready; NULL: none. */
+static const struct pod *waiting_for(const struct pod *pod)
+{
+    const struct pods *pods = pod->t->pods;
+    for (size_t i = pod->ordinal + 1; i < pod->t->member_count; i++) {
+        if (pods->all[i].is_requested && pods->manifest->is_ordered && !pod->is_ready) {
+            return &pods->all[i];
+        }
+    }
+    return NULL;
+}
+
+static bool runs_program(struct text_list command, const char *name)
+{
+    const char *slash = command.count > 0 ? strrchr(command.items[0], '/') : NULL;
+    return command.count > 0 && strcmp(slash != NULL ? slash + 1 : command.items[0], name) == 0;
+}
+
+/* True if the probe asks only etcd, and has failed long after etcd has opened its ports. */
+static bool waits_for_etcd(const struct pod *pod, enum pod_probe_kind kind)
+{
+    const struct manifest_handler *handler = &pod->manifest->container.probes[kind].handler;
+    return (handler->kind != HANDLER_EXEC || runs_program(handler->command, "etcdctl")) &&
+           pod->probes[kind].failures > 0 &&
+           pod->probes[kind].failed_ns > pod->m->started_ns + STARTED_NS;
+}
+
+/* True if the only pod waits for a quorum, and the others wait for it. A script may find a way out,
+ * but etcd alone cannot. */
+static bool are_deadlocked(const struct pods *pods)
+{
+    const struct pod *first = &pods->all[0];
+    const struct member_view *m = first->m->view;
+    return first->state == POD_RUNS && journal_running(pods->t->journal) == bit(0) &&
+           !m->published && !m->paused && waiting_for(first) != NULL &&
+           runs_program(first->manifest->container.args, "etcd") &&
+           (waits_for_etcd(first, POD_PROBE_STARTUP) || waits_for_etcd(first, POD_PROBE_READINESS));
+}
+
+int64_t pods_useful_delay_ns(const struct pods *pods)
+{
+    return are_deadlocked(pods) ? 0 : pods_delay_ns(pods);
 }
 
 bool pods_have_split(const struct pods *pods)
@@ -168,6 +213,14 @@ static void explain_readiness(const struct pod *pod, struct buf *text)
 {
     const struct pods *pods = pod->t->pods;
     const char *failure = pod->kill_reason != NULL ? pod->kill_reason : pod_probes_failure(pod);
+    if (waiting_for(pod) != NULL && !has_serving_voter(pod)) {
+        buf_printf(text,
+                   "\nwith podManagementPolicy OrderedReady, %s is not created until %s is ready%s",
+                   waiting_for(pod)->m->spec->name, pod->m->spec->name,
+                   pod->m->view->running && failure != NULL
+                       ? ", so a probe that needs a quorum is a deadlock; use Parallel"
+                       : "");
+    }
     if (failure != NULL) {
         buf_printf(text, "\n%s", failure);
     } else if (pod->post_start.is_busy) {
@@ -181,15 +234,6 @@ static void explain_readiness(const struct pod *pod, struct buf *text)
     }
     if (pods->chart == NULL || pod->is_ready || has_serving_voter(pod)) {
         return;
-    }
-    for (size_t i = pod->ordinal + 1; i < pod->t->member_count; i++) {
-        if (pods->all[i].is_requested) {
-            buf_printf(
-                text,
-                "\nwith podManagementPolicy OrderedReady, %s is not created until %s is ready",
-                pods->all[i].m->spec->name, pod->m->spec->name);
-            break;
-        }
     }
     if (*pods->manifest->service_name == '\0') {
         buf_add_str(text, "\nit has no name in DNS, because the StatefulSet has no `serviceName`");
@@ -212,6 +256,22 @@ static void explain_membership(const struct pod *pod, struct buf *text)
     if (m->running && m->epoch < journal->epochs.count && m->epoch > journal->epoch) {
         buf_add_str(text,
                     "\nits etcd has bootstrapped another cluster instead of joining this one");
+    }
+}
+
+/* A script may take any file in the data directory for the data of a member. */
+static void explain_new_claim(const struct pod *pod, struct buf *text)
+{
+    if (pod->manifest == NULL || pod->m->data == NULL ||
+        pod->has_served || runs_program(pod->manifest->container.args, "etcd")) {
+        return;
+    }
+    ARRAY_EACH (mount, pod->manifest->container.mounts) {
+        if (pod->manifest->volumes.items[mount->volume].is_file_system && mount->sub_path == NULL &&
+            strcmp(mount->path + 1, pod->m->data) == 0) {
+            buf_printf(text, "\nits data directory %s is never empty, because a new claim has lost+found",
+                       mount->path);
+        }
     }
 }
 
@@ -256,6 +316,7 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
     if (pod_data_loss(pod) != NULL) {
         buf_printf(&text, "\nit has lost its data: %s", pod_data_loss(pod));
     }
+    explain_new_claim(pod, &text);
     if (defect == DEFECT_TLS) {
         buf_printf(&text, "\nit %s", pod->m->view->tls_problem);
     }

@@ -1,7 +1,6 @@
 /* When the probes of a container run, and what follows from their results. */
 #include "base/text.h"
 #include "impl.h"
-#include "journal/servers.h"
 
 #define WORDS_MAX 60 /* bytes of a command that messages show */
 
@@ -122,15 +121,13 @@ static void on_result(struct pod_handler *handler, const char *failure)
         }
         pod_set_ready(pod, failure == NULL);
     } else if (failure != NULL) {
-        const char *version = journal_server_version(pod->t->journal, 0);
         const bool is_startup = probe == &pod->probes[POD_PROBE_STARTUP];
         pod_record(pod,
                    (struct pod_event){.kind = POD_EVENT_PROBE_KILL,
                                       .probe = is_startup ? "startup" : "liveness",
                                       .handler = pod_probe_words(
                                           pod, is_startup ? POD_PROBE_STARTUP : POD_PROBE_LIVENESS),
-                                      .failing_since_ns = probe->failing_since_ns,
-                                      .has_livez = version != NULL && etcd_has_livez(version)});
+                                      .failing_since_ns = probe->failing_since_ns});
         pod_restart_container(pod, failure_of(probe), spec->grace_ns);
     } else if (probe == &pod->probes[POD_PROBE_STARTUP]) {
         finish_startup(pod);

@@ -2,7 +2,7 @@
 if(QUORATE_NATIVE)
     quorate_python_tests(basics.py integration QUICK Language EXTENDED FirstStart FixedMembers Examples)
     quorate_python_tests(kubelet.py integration SLOW Examples EXTENDED Patience)
-    quorate_python_tests(slow_pods.py integration EXTENDED FurtherProbes)
+    quorate_python_tests(slow_pods.py integration EXTENDED Advice FurtherProbes)
     quorate_python_tests(rendering.py integration)
     quorate_python_tests(start_scripts.py integration QUICK Refusals SLOW Examples)
     quorate_python_tests(verdicts.py integration EXTENDED Additions Causes Pages)

@@ -99,6 +99,28 @@ class Kills(SlowCase):
                   livenessProbe={**HEALTH, "periodSeconds": 10})
 
 
+class Advice(SlowCase):
+    def test_a_probe_of_health_is_advised_for_ordered_pods_only_with_another_policy(self):
+        text = manifest(container(member_of(3), readinessProbe={**PORT, "periodSeconds": 1}), replicas=3)
+        said = self.check(ROLLING, text, TOO_EARLY, "set minReadySeconds", "with podManagementPolicy Parallel", code=UNMET,
+                          replicas=3, pods="{slow-start: true}")
+        self.assertNotIn("/readyz", said)
+
+    def test_livez_is_advised_by_the_version_of_the_image(self):
+        for tag, advice in ("v3.4.23", "use a tcpSocket probe"), ("v3.4.29", "probe /livez"):
+            self.roll(advice, scenario=Kills.OUTAGE, pods="{}", livenessProbe=HEALTH, image=f"example.com/etcd:{tag}")
+
+    def test_a_deadlock_of_ordered_pods_is_named_and_ends_before_the_probe_gives_up(self):
+        command = member_of(3).replace("$HOSTNAME", "etcd-0").split()[1:]
+        main = container("", command=command, startupProbe={**HEALTH, "periodSeconds": 10, "failureThreshold": 50})
+        self.check("timeline: [{when: ready(all), within: 1h}]", manifest(main, replicas=3), "is a deadlock; use Parallel",
+                   code=STALLED, replicas=3)
+
+    def test_a_failure_in_the_root_of_a_claim_mentions_lost_and_found(self):
+        script = member_of(3, '--data-dir=/var/run/etcd $([ -z "$(ls /var/run/etcd)" ] || echo --initial-cluster-state=existing)')
+        self.check(IDLE, manifest(container(script)), "a new claim has lost+found", code=STALLED)
+
+
 class FurtherProbes(SlowCase):
     def test_a_load_waits_for_the_first_result_of_the_probe(self):
         for timing in {}, {"initialDelaySeconds": 15, "periodSeconds": 20}:

@@ -37,7 +37,8 @@ struct pod_event {
     const char *probe;
     const char *handler;      /* what that probe does, such as "tcpSocket 2379" */
     int64_t failing_since_ns; /* of POD_EVENT_PROBE_KILL: when the first failed probe began */
-    bool has_livez;           /* likewise: the etcd under test has that page */
+    bool has_livez;           /* the etcd of the pod's image is known to have that page */
+    bool is_ordered;          /* podManagementPolicy is OrderedReady */
 };
 
 /* What the step `upgrade` has done. Sets of pods have bit i for member i. */

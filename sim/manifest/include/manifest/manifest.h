@@ -167,6 +167,7 @@ struct manifest {
     uint64_t template_hash; /* a change of it begins a rolling update */
     uint64_t objects_hash;  /* of all objects that the pods use, without their metadata */
     const char *image;      /* the reference of etcd's container */
+    bool has_livez; /* the etcd of that image is known to serve /livez and /readyz */
     int64_t grace_ns;
     uint32_t fs_group;
     bool has_service_links;
@@ -199,8 +200,5 @@ struct release_key release_of_case(const struct scenario *s);
 struct rendered chart_install(const struct chart *chart, struct release_key release);
 struct rendered chart_upgrade(const struct chart *chart, struct release_key release,
                               size_t replicas);
-
-/* True if a version such as "etcd 3.5.30" serves /livez and /readyz. */
-bool etcd_has_livez(const char *version);
 
 #endif

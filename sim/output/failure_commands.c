@@ -4,6 +4,7 @@
 #include "base/fmt.h"
 #include "failure.h"
 #include "journal/client_damage.h"
+#include "journal/pods.h"
 #include "output/listed_origin.h"
 #include "rules/explain.h"
 #include "rules/table.h"
@@ -106,6 +107,12 @@ static void add_from(const struct diagnosis *d, struct buf *out)
     if (journal_can(d->journal, HAS_VIRTUAL_TIME) && from_ns >= 0) {
         buf_printf(out, " --from %llds", (long long)(from_ns / SEC_NS));
     }
+}
+
+/* No member has logged anything about an upgrade that was never applied. */
+static bool is_refused_manifest(const struct diagnosis *d)
+{
+    return d->failure->row == rule_at(RULE_POD_UPGRADE) && !d->journal->pods->upgrade.is_applied;
 }
 
 static void add_logs(const struct diagnosis *d, struct buf *later, struct buf *out)
@@ -255,7 +262,9 @@ void page_conclusion(const struct diagnosis *d, enum page_length length, struct 
         add_replay(journal, "next:", " --verbose", out);
         fold_command(start, out);
     } else if (is_stored) {
-        add_logs(d, later, out);
+        if (!is_refused_manifest(d)) {
+            add_logs(d, later, out);
+        }
         if (length != PAGE_BRIEF && journal_can(journal, HAS_VIRTUAL_TIME)) {
             add_stops(d, later, out);
         }

@@ -155,6 +155,7 @@ static void install(struct pods *pods)
     } else {
         pods->lacks_manifest = true;
         pods->replicas = 0;
+        pods->t->journal->stopping = pods->t->journal->halted = true;
     }
 }
 

@@ -33,6 +33,7 @@ struct warning_sum {
     const char *text;
     uint64_t runs;
     uint64_t seed; /* the lowest */
+    size_t part; /* the first scenario that has it */
 };
 
 struct holding_sums {
@@ -102,7 +103,7 @@ static struct holding_sums *sums_of(struct campaign *c)
     return c->holdings;
 }
 
-static void add_warning(struct holding_sums *sums, int kind, uint64_t seed, const char *text)
+static void add_warning(struct holding_sums *sums, int kind, size_t part, uint64_t seed, const char *text)
 {
     size_t at = 0;
     while (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) < 0) {
@@ -111,13 +112,14 @@ static void add_warning(struct holding_sums *sums, int kind, uint64_t seed, cons
     if (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) == 0) {
         sums->warnings.items[at].runs++;
         sums->warnings.items[at].seed = MIN(sums->warnings.items[at].seed, seed);
+ sums->warnings.items[at].part = MIN(sums->warnings.items[at].part, part);
     } else if (at <= WARNINGS_MAX) {
         if (sums->warnings.count <= WARNINGS_MAX) {
             (void)PUSH(sums, sums->warnings);
         }
         struct warning_sum *sum = &sums->warnings.items[at];
         memmove(sum + 1, sum, (sums->warnings.count - 1 - at) * sizeof(*sum));
-        *sum = (struct warning_sum){kind, text_copy(sums->mem, text), 1, seed};
+        *sum = (struct warning_sum){kind, text_copy(sums->mem, text), 1, seed, part};
     }
 }
 
@@ -148,7 +150,7 @@ static void add_line(struct holding_sum *sum, uint64_t seed, const char *line, s
     }
 }
 
-void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
+void holdings_add(struct campaign *c, size_t part, uint64_t seed, const char *packed)
 {
     struct holding_sum *sum = NULL;
     struct buf line = {.mem = c->mem};
@@ -162,11 +164,11 @@ void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
             sums_of(c)->runs_all_held++;
         } else if (kind == LINE_WARNING || kind == LINE_POD_WARNING ||
                    kind == LINE_RUNBOOK_WARNING) {
-            add_warning(sums_of(c), kind, seed, buf_cstr(&line) + 1);
+            add_warning(sums_of(c), kind, part, seed, buf_cstr(&line) + 1);
         } else if (kind == LINE_NEVER_LOST) {
             /* Most cases of a table take nothing away, and need not: its outage does. */
             if (c->tabled.count == 0) {
-                add_warning(sums_of(c), LINE_WARNING, seed, buf_cstr(&line) + 1);
+                add_warning(sums_of(c), LINE_WARNING, part, seed, buf_cstr(&line) + 1);
             }
         } else if (sum != NULL) {
             add_line(sum, seed, buf_cstr(&line), c->holdings->mem);
@@ -234,6 +236,16 @@ void holdings_tell(const struct campaign *c, struct buf *out)
     tell_warnings(c->holdings, out);
     for (size_t i = 0; i < c->holdings->apps.count; i++) {
         tell_sum(c, &c->holdings->apps.items[i], out);
+    }
+}
+
+void holdings_tell_part(const struct campaign *c, size_t part, struct buf *out)
+{
+    for (size_t i = 0; c->holdings != NULL && i < c->holdings->warnings.count; i++) {
+        const struct warning_sum *sum = &c->holdings->warnings.items[i];
+        if (sum->part == part) {
+            tell_labelled(0, "warning: ", sum->text, out);
+        }
     }
 }
 

@@ -7,8 +7,10 @@
 
 /* Appends the notes of a run as a text for holdings_add. */
 void holdings_pack(const struct journal *journal, struct buf *out);
-void holdings_add(struct campaign *c, uint64_t seed, const char *packed);
+void holdings_add(struct campaign *c, size_t part, uint64_t seed, const char *packed);
 void holdings_tell(const struct campaign *c, struct buf *out);
+/* Appends the warnings that no earlier scenario has. */
+void holdings_tell_part(const struct campaign *c, size_t part, struct buf *out);
 void holdings_json(const struct campaign *c, struct json *j);
 void holdings_free(struct campaign *c);
 

@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "campaign/added_flags.h"
 #include "campaign/new_failures.h"
+#include "cluster_differences.h"
+#include "holdings.h"
 #include "impl.h"
 
 /* Describes the failure that matters most. Its text names the others. */
@@ -42,7 +44,7 @@ static void add_failure(const struct campaign *c, struct junit_suite *s, const s
     junit_add_element(s, "failure", verdict_name(o->kind->verdict));
 }
 
-/* Lists the scenario's known bugs, its inherited failures, and what it has not done. */
+/* Lists the scenario's known bugs, inherited failures, warnings and difference, and what it has not done. */
 static void add_notes(const struct campaign *c, struct junit_suite *s, size_t part)
 {
     ARRAY_EACH (f, c->result.findings) {
@@ -65,6 +67,8 @@ static void add_notes(const struct campaign *c, struct junit_suite *s, size_t pa
             buf_add_str(&s->text, "\n");
         }
     }
+    holdings_tell_part(c, part, &s->text);
+    cluster_differences_tell_part(&c->parts.items[part], &s->text);
     states_tell_resolved(c, part, &s->text);
     not_done_sums_write(&c->parts.items[part].not_done, "not done in ", &s->text);
     if (s->text.len > 0) {

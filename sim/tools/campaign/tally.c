@@ -288,7 +288,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o)
     focus_add(c, o);
     situations_add(c, &sum->situations);
     goals_add(c, number_part(c, number), o);
-    holdings_add(c, number_seed(c, number), o->holdings);
+    holdings_add(c, number_part(c, number), number_seed(c, number), o->holdings);
     cluster_differences_add(c, number, o->difference);
     functions_add(c, o->functions);
     rule_sums_add(&c->rules, &sum->tally);

@@ -80,6 +80,8 @@ class Kills(SlowCase):
         (self.dir / "quorate.yaml").write_text(
             "on: sim:etcd\ntests:\n  chart: {scenarios: [s.yaml], manifest: m.yaml, seeds: 1}\n")
         self.assertRegex(" ".join(self.quorate("test").split()), "warning: [^:]*" + re.escape(self.NO_QUORUM))
+        junit = next(self.dir.glob("quorate-results/**/junit.xml")).read_text()
+        self.assertIn(self.NO_QUORUM, " ".join(junit.split()))
         result = self.json("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
         self.assertIn(self.NO_QUORUM, result["pod_warnings"][0]["text"])
         self.assertEqual(result["application_warnings"], [])
@@ -114,7 +116,7 @@ class Advice(SlowCase):
         command = member_of(3).replace("$HOSTNAME", "etcd-0").split()[1:]
         main = container("", command=command, startupProbe={**HEALTH, "periodSeconds": 10, "failureThreshold": 50})
         self.check("timeline: [{when: ready(all), within: 1h}]", manifest(main, replicas=3), "is a deadlock; use Parallel",
-                   code=STALLED, replicas=3)
+                   "90s after all faults", code=STALLED, replicas=3)
 
     def test_a_failure_in_the_root_of_a_claim_mentions_lost_and_found(self):
         script = member_of(3, '--data-dir=/var/run/etcd $([ -z "$(ls /var/run/etcd)" ] || echo --initial-cluster-state=existing)')

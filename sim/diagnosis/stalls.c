@@ -296,8 +296,10 @@ static struct member_reasons find_reasons(struct scene *scene)
             continue;
         }
         if ((m->wiped || m->rejoining) && m->ever_started) {
-            buf_printf(&text, "%s came back without its data: %s",
-                       m->spec->name, pods_have_chart(&journal->options.apps.member) ? "its volume or its data directory is a new one" : "its disk was wiped or replaced");
+            buf_printf(&text, "%s came back without its data: %s", m->spec->name,
+                       pods_have_chart(&journal->options.apps.member)
+                           ? "its volume or its data directory is a new one"
+                           : "its disk was wiped or replaced");
             (void)add_reason(&reasons, &text);
         }
         if (m->running && stalls) {

@@ -309,8 +309,8 @@ static void check_update(struct reading *r, const struct object *installed)
         const char *parent;
         const char *key;
     } immutable[] = {{"StatefulSet Deployment DaemonSet " CLAIM, "spec", "selector"},
-{CLAIM, "spec", "accessModes"},
-{CLAIM, "spec", "volumeMode"},
+                     {CLAIM, "spec", "accessModes"},
+                     {CLAIM, "spec", "volumeMode"},
                      {"StatefulSet", "spec", "serviceName"},
                      {"StatefulSet", "spec", "volumeClaimTemplates"},
                      {"StatefulSet", "spec", "podManagementPolicy"},

@@ -233,7 +233,10 @@ static void check_stand_in(struct reading *r, const struct tree *t, const struct
         reading_omit(r, tree_get(t, "image"), occasions,
                      "the container %s runs other programs than etcd's, and %s %s; pass --image "
                      "%s=DIR, or --leave-out Image/%s to use those of this machine",
-                     c->name, image->reference, image->shell == SHELL_UNKNOWN ? "is not known to have a shell" : "is not given", c->name, c->name);
+                     c->name, image->reference,
+                     image->shell == SHELL_UNKNOWN ? "is not known to have a shell"
+                                                   : "is not given",
+                     c->name, c->name);
     }
 }
 

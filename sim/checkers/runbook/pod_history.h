@@ -6,7 +6,7 @@
 #include "journal/pods.h"
 
 #define PODS_FOR_RESTART 3 /* fewer have no quorum without one of them */
-#define DELETIONS (KIND(POD_EVENT_DELETED) | KIND(POD_EVENT_UPDATED) | KIND(POD_EVENT_SCALED_DOWN))
+#define DELETIONS        (KIND(POD_EVENT_DELETED) | KIND(POD_EVENT_UPDATED) | KIND(POD_EVENT_SCALED_DOWN))
 #define REMOVAL_ADVICE \
     "remove the member of a pod that a scale-down deletes, in its preStop hook or before"
 

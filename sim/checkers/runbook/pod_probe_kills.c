@@ -41,7 +41,8 @@ static bool has_lacked_quorum(const struct journal *journal, const struct pod_ev
 static const char *liveness_advice(const struct pod_event *kill)
 {
     return kill->has_livez ? "probe /livez at the port of --listen-metrics-urls"
-                           : "use a tcpSocket probe or none, because etcd has /livez only since 3.4.29 and 3.5.11";
+                           : "use a tcpSocket probe or none, because etcd has /livez only since "
+                             "3.4.29 and 3.5.11";
 }
 
 /* Returns NULL if the kill has another cause. */

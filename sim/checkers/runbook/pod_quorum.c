@@ -390,7 +390,7 @@ static const struct walk_subject subject = {.rule = RULE_POD_QUORUM,
                                             .cause_of_absence = cause_of_absence,
                                             .cause_of_role = cause_of_role,
                                             .unchecked = ready_before_etcd,
-.voting = with_leader,
+                                            .voting = with_leader,
                                             .why_kept_down = why_kept_down};
 
 /* Returns the pods that have been ready by this time. Without a chart they have no probes. */

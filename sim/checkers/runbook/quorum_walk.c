@@ -216,7 +216,8 @@ int64_t walk_outage_end_ns(const struct walk *w)
 {
     for (const struct oracle_sample *s = w->now.sample; s < w->end; s++) {
         const struct quorum_state state = walk_state_of(w, s);
-        if (quorum_exists_with(w->journal, &state, state.up & (s->published | voting_early(w, s)), s->open)) {
+        if (quorum_exists_with(w->journal, &state, state.up & (s->published | voting_early(w, s)),
+                               s->open)) {
             return s->time_ns;
         }
     }

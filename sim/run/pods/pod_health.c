@@ -6,9 +6,9 @@
 #include "journal/rule_results.h"
 #include "pods/container.h"
 
-#define EXITS_MAX 4
+#define EXITS_MAX  4
 #define STARTED_NS (10 * SEC_NS)
-#define SPLIT_NS  (10 * SEC_NS)
+#define SPLIT_NS   (10 * SEC_NS)
 
 static bool has_serving_voter(const struct pod *pod)
 {
@@ -262,14 +262,15 @@ static void explain_membership(const struct pod *pod, struct buf *text)
 /* A script may take any file in the data directory for the data of a member. */
 static void explain_new_claim(const struct pod *pod, struct buf *text)
 {
-    if (pod->manifest == NULL || pod->m->data == NULL ||
-        pod->has_served || runs_program(pod->manifest->container.args, "etcd")) {
+    if (pod->manifest == NULL || pod->m->data == NULL || pod->has_served ||
+        runs_program(pod->manifest->container.args, "etcd")) {
         return;
     }
     ARRAY_EACH (mount, pod->manifest->container.mounts) {
         if (pod->manifest->volumes.items[mount->volume].is_file_system && mount->sub_path == NULL &&
             strcmp(mount->path + 1, pod->m->data) == 0) {
-            buf_printf(text, "\nits data directory %s is never empty, because a new claim has lost+found",
+            buf_printf(text,
+                       "\nits data directory %s is never empty, because a new claim has lost+found",
                        mount->path);
         }
     }

@@ -46,7 +46,7 @@ static bool goes_on(struct slow_start *slow)
         pod->overlap_ns = now_ns;
     }
     return now_ns < MAX(slow->since_ns + POD_LOAD_NS, pod->overlap_ns + NEXT_POD_NS) &&
- now_ns < slow->since_ns + LOAD_MAX_NS;
+           now_ns < slow->since_ns + LOAD_MAX_NS;
 }
 
 void pod_slow_down(struct pod *pod)

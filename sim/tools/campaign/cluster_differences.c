@@ -79,7 +79,8 @@ void cluster_differences_tell(const struct campaign *c, struct buf *out)
 void cluster_differences_tell_part(const struct part *part, struct buf *out)
 {
     if (part->difference.packed != NULL) {
-        buf_printf(out, "before and after (seed %llu):\n", (unsigned long long)part->difference.seed);
+        buf_printf(out, "before and after (seed %llu):\n",
+                   (unsigned long long)part->difference.seed);
         difference_print_lines(shown_of(part).lines, INDENT, out);
     }
 }

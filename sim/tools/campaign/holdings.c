@@ -33,7 +33,7 @@ struct warning_sum {
     const char *text;
     uint64_t runs;
     uint64_t seed; /* the lowest */
-    size_t part; /* the first scenario that has it */
+    size_t part;   /* the first scenario that has it */
 };
 
 struct holding_sums {
@@ -103,7 +103,8 @@ static struct holding_sums *sums_of(struct campaign *c)
     return c->holdings;
 }
 
-static void add_warning(struct holding_sums *sums, int kind, size_t part, uint64_t seed, const char *text)
+static void add_warning(struct holding_sums *sums, int kind, size_t part, uint64_t seed,
+                        const char *text)
 {
     size_t at = 0;
     while (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) < 0) {
@@ -112,7 +113,7 @@ static void add_warning(struct holding_sums *sums, int kind, size_t part, uint64
     if (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) == 0) {
         sums->warnings.items[at].runs++;
         sums->warnings.items[at].seed = MIN(sums->warnings.items[at].seed, seed);
- sums->warnings.items[at].part = MIN(sums->warnings.items[at].part, part);
+        sums->warnings.items[at].part = MIN(sums->warnings.items[at].part, part);
     } else if (at <= WARNINGS_MAX) {
         if (sums->warnings.count <= WARNINGS_MAX) {
             (void)PUSH(sums, sums->warnings);

@@ -44,7 +44,8 @@ static void add_failure(const struct campaign *c, struct junit_suite *s, const s
     junit_add_element(s, "failure", verdict_name(o->kind->verdict));
 }
 
-/* Lists the scenario's known bugs, inherited failures, warnings and difference, and what it has not done. */
+/* Lists the scenario's known bugs, inherited failures, warnings and difference, and what it has not
+ * done. */
 static void add_notes(const struct campaign *c, struct junit_suite *s, size_t part)
 {
     ARRAY_EACH (f, c->result.findings) {

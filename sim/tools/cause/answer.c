@@ -80,7 +80,9 @@ void cause_write_sentence(const struct cause *cause, struct buf *out)
 {
     switch (cause->answer) {
     case CAUSE_UNKNOWN:
-        buf_printf(out, "could not tell%s: %s", cause->obstacle == OBSTACLE_SIDE_EFFECTS ? " which faults it needs" : "", obstacles[cause->obstacle].text);
+        buf_printf(out, "could not tell%s: %s",
+                   cause->obstacle == OBSTACLE_SIDE_EFFECTS ? " which faults it needs" : "",
+                   obstacles[cause->obstacle].text);
         if (cause->obstacle == OBSTACLE_BUDGET) {
             buf_add_str(out, " the budget of ");
             add_seconds(cause->budget_ns, out);

@@ -10,8 +10,8 @@
 #include "base/duration.h"
 #include "journal/prediction.h"
 
-#define POD_SLOW_START "slow-start" /* the kind of the fault in which a pod loads its database */
-#define POD_LOAD_NS (25 * SEC_NS) /* for which it loads unless a probe notices that */
+#define POD_SLOW_START "slow-start"  /* the kind of the fault in which a pod loads its database */
+#define POD_LOAD_NS    (25 * SEC_NS) /* for which it loads unless a probe notices that */
 
 enum pod_event_kind {
     POD_EVENT_REPLICAS, /* their first value, or a change; before the events that follow from it */

@@ -167,7 +167,7 @@ struct manifest {
     uint64_t template_hash; /* a change of it begins a rolling update */
     uint64_t objects_hash;  /* of all objects that the pods use, without their metadata */
     const char *image;      /* the reference of etcd's container */
-    bool has_livez; /* the etcd of that image is known to serve /livez and /readyz */
+    bool has_livez;         /* the etcd of that image is known to serve /livez and /readyz */
     int64_t grace_ns;
     uint32_t fs_group;
     bool has_service_links;

@@ -38,7 +38,8 @@ static bool is_hopeless(const struct timeline *t)
 static bool has_time_left(const struct timeline *t, int64_t began_ns)
 {
     const struct pods *pods = t->pods;
-    const int64_t limit_ns = MAX(LIMIT_NS, t->s->settle_ns) + pods_useful_delay_ns(pods);
+    const int64_t delay_ns = pods_are_deadlocked(pods) ? 0 : pods_delay_ns(pods);
+    const int64_t limit_ns = MAX(LIMIT_NS, t->s->settle_ns) + delay_ns;
     return journal_now(t->journal) < MAX(began_ns, pods->progress_ns) + limit_ns ||
            (pods->chart != NULL && pods_are_stopping(pods));
 }

@@ -115,13 +115,14 @@ static void note_progress(struct pods *pods)
     }
 }
 
-/* Probes do not delay a container that exits by itself. */
+/* Probes do not delay a container that exits by itself, and end no deadlock. */
 static int64_t patience_ns(const struct pods *pods)
 {
     if (pods_have_split(pods)) {
         return SEC_NS;
     }
-    return PATIENCE_NS + (pods_are_hopeless(pods) ? 0 : pods_useful_delay_ns(pods));
+    const bool is_decided = pods_are_hopeless(pods) || pods_are_deadlocked(pods);
+    return PATIENCE_NS + (is_decided ? 0 : pods_delay_ns(pods));
 }
 
 static void on_stuck(struct engine_event *event)
@@ -137,6 +138,10 @@ static void on_stuck(struct engine_event *event)
         return;
     }
     const int64_t now_ns = journal_now(t->journal);
+    if (t->journal->phase == RUN_BOOTING && pods_are_deadlocked(pods) &&
+        now_ns - pods->all[0].started_ns >= PATIENCE_NS) {
+        t->journal->zero_ns = MIN(t->journal->zero_ns, now_ns);
+    }
     const bool is_idle =
         pods_are_ready(t, pods->replicas) && members_have_joined(t, pods->replicas);
     if (t->journal->phase != RUN_TIMELINE || is_idle || steps_are_due(t) ||

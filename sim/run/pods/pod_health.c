@@ -80,9 +80,8 @@ static bool waits_for_etcd(const struct pod *pod, enum pod_probe_kind kind)
            pod->probes[kind].failed_ns > pod->m->started_ns + STARTED_NS;
 }
 
-/* True if the only pod waits for a quorum, and the others wait for it. A script may find a way out,
- * but etcd alone cannot. */
-static bool are_deadlocked(const struct pods *pods)
+/* A script may find a way out, but etcd alone cannot. */
+bool pods_are_deadlocked(const struct pods *pods)
 {
     const struct pod *first = &pods->all[0];
     const struct member_view *m = first->m->view;
@@ -90,11 +89,6 @@ static bool are_deadlocked(const struct pods *pods)
            !m->published && !m->paused && waiting_for(first) != NULL &&
            runs_program(first->manifest->container.args, "etcd") &&
            (waits_for_etcd(first, POD_PROBE_STARTUP) || waits_for_etcd(first, POD_PROBE_READINESS));
-}
-
-int64_t pods_useful_delay_ns(const struct pods *pods)
-{
-    return are_deadlocked(pods) ? 0 : pods_delay_ns(pods);
 }
 
 bool pods_have_split(const struct pods *pods)

@@ -115,8 +115,11 @@ class Advice(SlowCase):
     def test_a_deadlock_of_ordered_pods_is_named_and_ends_before_the_probe_gives_up(self):
         command = member_of(3).replace("$HOSTNAME", "etcd-0").split()[1:]
         main = container("", command=command, startupProbe={**HEALTH, "periodSeconds": 10, "failureThreshold": 50})
-        self.check("timeline: [{when: ready(all), within: 1h}]", manifest(main, replicas=3), "is a deadlock; use Parallel",
-                   "90s after all faults", code=STALLED, replicas=3)
+        said = self.check(IDLE, manifest(main, replicas=3), "is a deadlock; use Parallel", code=STALLED, replicas=3)
+        self.assertRegex(said, r"has not responded since its start at -(89|9\d)\.")
+        said = self.quorate("run", "chart-first-start", "--case", "none", "--on", "sim:etcd", "--manifest", "m.yaml",
+                            code=STALLED)
+        self.assertIn("90s after all faults have ended", said)
 
     def test_a_failure_in_the_root_of_a_claim_mentions_lost_and_found(self):
         script = member_of(3, '--data-dir=/var/run/etcd $([ -z "$(ls /var/run/etcd)" ] || echo --initial-cluster-state=existing)')

@@ -185,8 +185,8 @@ bool pod_serves(const struct pod *pod);
 bool pods_have_lasted(const struct pods *pods);
 /* True if some pods do not serve, and all of these exit again and again. */
 bool pods_are_hopeless(const struct pods *pods);
-/* Returns pods_delay_ns, or 0 if OrderedReady has a deadlock that no probe can end. */
-int64_t pods_useful_delay_ns(const struct pods *pods);
+/* True if the only pod waits for a quorum, and OrderedReady lets the others wait for it. */
+bool pods_are_deadlocked(const struct pods *pods);
 /* True if a second cluster has served for so long that the run can show nothing new. */
 bool pods_have_split(const struct pods *pods);
 /* Breaks the rule `pod/serves` and returns false unless each wanted pod serves. `when` ends the

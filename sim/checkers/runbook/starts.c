@@ -52,7 +52,7 @@ void note_wrong_data(struct journal *journal, size_t member, struct cause additi
     *PUSH(journal, journal->runbook->mistakes) = (struct runbook_mistake){
         bit(member), addition.change->time_ns,
         text_printf(journal->mem,
-                    "%s was started %s in /%s, so it is not the member that command %zu added\n"
+                    "%s was started %s\nso /%s does not hold the member that command %zu added\n"
                     "a member joins with an empty data directory and "
                     "initial-cluster-state=existing",
                     m->spec->name, data, data_directory(journal, m, &m->flags),
@@ -79,7 +79,7 @@ static void note_lost_data(struct journal *journal, size_t member, struct cause 
             ? data_directory(journal, m, &m->earlier_flags.items[m->earlier_flags.count - 1])
             : now;
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text, "%s was started without its data: /%s was empty", m->spec->name, now);
+    buf_printf(&text, "%s was started without its data\n/%s was empty", m->spec->name, now);
     if (strcmp(earlier, now) != 0) {
         buf_printf(&text,
                    ", and its data-dir had been /%s\nmove the data while the member is stopped, "
@@ -136,8 +136,8 @@ static void note_unloaded_cas(struct journal *journal)
     *PUSH(journal, journal->runbook->mistakes) = (struct runbook_mistake){
         .members = rejected,
         .text = text_printf(journal->mem,
-                            "etcd reads CAs only at its start, and %s %s not been restarted since "
-                            "the new CA came into %s\n"
+                            "etcd reads CAs only at its start, and %s %s not been restarted\n"
+                            "the new CA is only on the disk, in %s\n"
                             "restart one member at a time with both CAs, before any gets a "
                             "certificate of the new one",
                             names_of(journal, stale), (stale & (stale - 1)) != 0 ? "have" : "has",

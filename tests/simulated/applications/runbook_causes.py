@@ -71,19 +71,19 @@ class Members(Case):
                 ([RESTORE], UNSAFE, r"on the output of `snapshot restore` \(command \d\)")):
             with self.subTest(text):
                 reason = self.reason(add_again(*commands), code=code)
-                self.assertRegex(reason, f"^n3 was started {text} in {DATA}, so it is not the member that command 3 added {JOIN_EMPTY}")
+                self.assertRegex(reason, f"^n3 was started {text} so {DATA} does not hold the member that command 3 added {JOIN_EMPTY}")
                 self.assertNotIn("stop all", reason)
 
     def test_the_restore_of_one_member_does_not_only_advise_a_rollback(self):
         reason = self.reason(on("n3", "systemctl stop etcd", RESTORE, START, "sleep 3"))
         self.assertIn("to repair one member, remove it, add it again", reason)
-        self.assertNotIn("not the member that", reason)
+        self.assertNotIn("does not hold the member", reason)
 
     def test_a_start_without_data_comes_first(self):
         for command, text in ((f"rm -r {DATA}", f"{DATA} was empty a member without its data has to be removed"),
                               (setting("DATA_DIR=/var/lib/etcd/new"), f"/var/lib/etcd/new was empty, and its data-dir had been {DATA}")):
             self.assertRegex(self.reason(on("n3", "systemctl stop etcd", command, START, "sleep 3")),
-                             f"^n3 was started without its data: {text}")
+                             f"^n3 was started without its data {text}")
 
     def test_a_member_that_is_only_stopped_has_no_such_cause(self):
         self.assertRegex(self.reason(on("n3", RESTART, "systemctl stop etcd")), "^the runbook reports success")

@@ -27,9 +27,11 @@ struct coverage coverage_of_run(const struct journal *journal, struct mem *mem)
     ARRAY_EACH (caveat, journal->caveats) {
         coverage.accepts_failures |= caveat->kind == CAVEAT_ACCEPTED;
     }
-    coverage.creates_users =
-        record->states->before.members == 0 &&
-        state_find_gap(&record->states->after, TOPIC_SETTINGS, STATE_AUTH, STATE_CLUSTER) != NULL;
+    const struct cluster_state *after = &record->states->after;
+    coverage.omits_users =
+        record->states->before.members == 0
+            ? state_find_gap(after, TOPIC_SETTINGS, STATE_AUTH, STATE_CLUSTER) != NULL
+            : after->epoch != record->states->before.epoch;
     if (texts.count > 0) {
         struct buf effect = {.mem = mem};
         runbook_effect_write(texts, &effect);
@@ -53,7 +55,7 @@ static void write_effect(const struct coverage *c, struct buf *out)
                c->accepts_failures ? "Apart from them, the" : "The");
     text_printable(out, slice_str(c->effect));
     buf_add_str(out, ", and changes nothing else");
-    buf_add_str(out, c->creates_users ? " but users and roles, which were not checked" : "");
+    buf_add_str(out, c->omits_users ? " (users and roles were not checked)" : "");
     if (c->successes < c->cases) {
         buf_printf(out, ", in the %zu of %zu cases in which it exits with 0", c->successes,
                    c->cases);

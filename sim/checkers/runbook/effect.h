@@ -79,6 +79,9 @@ bool urls_follow_effect(const struct comparison *c, const struct state_change *c
 /* Adds a finding if the effect names client URLs at which a member does not listen. With a proxy on
  * its machine, the effect has to name the listeners too. */
 void check_client_listeners(struct comparison *c);
+/* Returns the members that serve clients at the port that the effect names, and no longer at the
+ * one that Quorate's clients use. */
+uint64_t members_at_named_port(const struct journal *journal);
 
 /* effect_unnamed.c */
 /* Adds the changes that the effect does not name. Those that others can follow from come first. */

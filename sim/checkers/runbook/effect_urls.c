@@ -141,3 +141,53 @@ void check_client_listeners(struct comparison *c)
         *PUSH(c->journal, c->findings) = f;
     }
 }
+
+/* True if the member has the client URLs that the effect names, and that names some. */
+static bool has_named_client_urls(const struct journal *journal, const struct runbook_effect *e,
+                                  size_t member)
+{
+    const struct cluster_state *after = &journal->runbook->states->after;
+    bool is_named = false;
+    ARRAY_EACH (named, e->settings) {
+        if (url_flags_of(named->name) != url_flags_of("client-urls")) {
+            continue;
+        }
+        const enum state_topic topic = named->is_of_member_list ? TOPIC_MEMBERS : TOPIC_SETTINGS;
+        if (!setting_fits(journal, after, member, named,
+                          state_value(after, topic, named->name, member))) {
+            return false;
+        }
+        is_named = true;
+    }
+    return is_named;
+}
+
+static bool serves_at_another_port(const struct journal *journal, size_t member)
+{
+    const struct cluster_state *after = &journal->runbook->states->after;
+    const struct slice usual = parts_of(slice_str(journal->members[member].spec->client_url)).port;
+    const char *listeners = state_value(after, TOPIC_SETTINGS, "listen-client-urls", member);
+    const char *urls = state_value(after, TOPIC_SETTINGS, "advertise-client-urls", member);
+    for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
+        const struct slice url = slice_cut(&rest, ',');
+        if (!slice_eq(parts_of(url).port, usual) && list_has(listeners, url, serves_others_at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t members_at_named_port(const struct journal *journal)
+{
+    const struct runbook_effect effect = effect_of_run(journal);
+    uint64_t members = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->deaf_to_clients && m->tls_problem == NULL && m->published && m->leader != 0 &&
+            !m->lost_directory && has_named_client_urls(journal, &effect, i) &&
+            serves_at_another_port(journal, i)) {
+            members |= bit(i);
+        }
+    }
+    return members;
+}

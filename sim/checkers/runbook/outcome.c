@@ -1,6 +1,6 @@
 /* Compares the state in which a runbook has left the cluster with what its exit code says. */
 #include "base/text.h"
-#include "impl.h"
+#include "effect.h"
 #include "journal/member_sets.h"
 
 #define TAIL_LINES 5
@@ -131,6 +131,31 @@ static bool accepts_writes(const struct journal *journal)
         serving += (survey->serving & bit(i)) != 0 && survey_votes(survey, i);
     }
     return serving >= oracle_quorum(survey->config.voter_count);
+}
+
+/* Returns false if members have moved to another client port as the effect says, and nothing else
+ * keeps the cluster from being whole. */
+static bool check_port_is_reached(struct journal *journal)
+{
+    const uint64_t moved = members_at_named_port(journal);
+    if (moved == 0 || journal->runbook->trial.put_error != NULL ||
+        remains_of_absent(journal, moved).words.len > 0) {
+        return true;
+    }
+    const char *what =
+        text_printf(journal->mem, "the effect cannot be checked: it moves the client port of %s",
+                    names_of(journal, moved));
+    const char *details = text_printf(
+        journal->mem,
+        "Quorate's own clients stay at port %u; to test the rest, keep a listener there",
+        (unsigned)journal->members[first_member(moved)].spec->client_port);
+    rule_broken(journal, RULE_RUNBOOK_OBSERVED,
+                (struct breach){.what = what,
+                                .details = details,
+                                .members = moved,
+                                .origin.why = "Quorate's clients did not follow the members",
+                                .origin.is_blank = true});
+    return false;
 }
 
 static bool check_serves(struct journal *journal)
@@ -308,7 +333,7 @@ void check_runbook_outcome(const struct facts *facts)
     check_partial_changes(journal);
     note_mistakes(journal);
     const bool is_one = check_one_cluster(journal);
-    const bool is_sound = check_serves(journal) && is_one;
+    const bool is_sound = check_port_is_reached(journal) && check_serves(journal) && is_one;
     if (!has_ended || !check_succeeds(journal, last) || !is_sound) {
         return;
     }

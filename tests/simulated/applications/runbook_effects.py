@@ -186,6 +186,13 @@ class Causes(Case):
         self.once(on("n1", move, RESTART), *words, "--effect=listen-client-urls=http://*:2379")
         self.once(on("n1", move, listen, RESTART), *words)
 
+    def test_a_client_port_that_quorates_clients_do_not_use_is_undecided(self):
+        script = on("n1", "sed -i /CLIENT_URLS/s/2379/4001/g /etc/default/etcd", RESTART)
+        case = self.once(script, *ALONE, "--effect=client-urls=http://*:4001", code=UNDECIDED)
+        self.assertIn("Quorate's own clients stay at port 2379", " ".join(case["reason"].split()))
+        for effect in "client-urls=http://*:4002", "none":
+            self.once(script, *ALONE, f"--effect={effect}", code=UNMET)
+
     def test_a_peer_url_needs_an_update_of_the_member_list(self):
         edit = "sed -i /PEER_URLS/s/2380/2390/ /etc/default/etcd"
         move = on("n1", edit, RESTART)
@@ -289,7 +296,7 @@ class NewMembers(Case):
         start = "systemctl enable etcd; systemctl start --no-block etcd"
         script = on("n1", first, setting("MAX_WALS=9"), start) + on("n2", first, start) + "sleep 5; etcdctl role add app"
         said = self.table(script, "--faults=none", "--from=empty", "--members=2", "--provisioned", "--effect=voters=2")
-        self.assertIn("nothing else but users and roles", " ".join(said.split()))
+        self.assertIn("nothing else (users and roles were not checked)", " ".join(said.split()))
         self.assertRegex(said, "(?s) max-wals is 9 on n1 and 5 on n2.*differs from the others: max-wals.*1 with a warning")
 
 

@@ -15,8 +15,8 @@ struct coverage {
     const char *yaml;
     const char *obstacle;
     size_t cases;
-    size_t successes;   /* the cases in which the runbook has exited with 0 */
-    bool creates_users; /* of a first cluster, for which they need no name */
+    size_t successes; /* the cases in which the runbook has exited with 0 */
+    bool omits_users; /* a new cluster can have other ones, which no effect has to name */
     bool has_rebooted;
     bool accepts_failures;
 };

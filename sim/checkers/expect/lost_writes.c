@@ -197,14 +197,15 @@ static bool check_epoch(struct journal *journal, size_t index)
         return false;
     }
     if (is_expected(journal, index) || may_become_expected(journal) ||
-        has_stayed_private(journal, index) ||
         (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
         return false;
     }
     if (epoch_lost(journal, index) == 0) {
         return true;
     }
-    if (epoch->backup != NULL) {
+    if (has_stayed_private(journal, index)) {
+        rule_exempted(journal, RULE_EPOCH_LOST, EXEMPTION_ONLY_LOCALHOST);
+    } else if (epoch->backup != NULL) {
         report_restore(journal, index);
     } else if (journal->s->runbook && epoch->member != SIZE_MAX) {
         fail_runbook(journal, index);

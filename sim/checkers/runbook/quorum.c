@@ -71,6 +71,45 @@ static bool is_before_service(const struct walk *w)
             now_ns < opening->seen_ns - facts_view_lag_ns(w->facts));
 }
 
+/* Returns the epoch of the member that the change stops, if the runbook has begun that epoch with
+ * this voter alone and has not changed its members since; otherwise SIZE_MAX. A repair restarts
+ * such a voter to drop force-new-cluster. A bootstrapped one has to return to the same cluster. */
+static size_t epoch_of_lone_founder(const struct walk *w, const struct runbook_change *stop)
+{
+    const struct journal *journal = w->journal;
+    if (stop->kind != CHANGE_STOP || w->now.config->voter_count != 1) {
+        return SIZE_MAX;
+    }
+    const size_t index = epoch_of_machine(journal, stop->member, stop->time_ns);
+    if (index >= journal->epochs.count) {
+        return SIZE_MAX;
+    }
+    const struct epoch *epoch = &journal->epochs.items[index];
+    const struct cause last =
+        cause_before(journal, ADDITIONS | KIND(CHANGE_REMOVE), SIZE_MAX, stop->time_ns);
+    if (last.change != NULL && last.change->time_ns >= epoch->time_ns) {
+        return SIZE_MAX;
+    }
+    if (epoch->forced || epoch->backup != NULL) {
+        return epoch->time_ns >= journal->runbook->attempts.items[0].from_ns ? index : SIZE_MAX;
+    }
+    const int64_t end_ns = walk_outage_end_ns(w);
+    const bool returns =
+        end_ns != NOT_YET_NS && epoch_of_machine(journal, stop->member, end_ns) == index;
+    return journal->s->hosts.is_unconfigured && returns ? index : SIZE_MAX;
+}
+
+/* True at most once for each epoch. `last` is the one for which it was true before. */
+static bool is_first_stop_of_founder(const struct walk *w, struct cause cause, size_t *last)
+{
+    const size_t epoch = epoch_of_lone_founder(w, cause.change);
+    if (epoch == SIZE_MAX || epoch == *last) {
+        return false;
+    }
+    *last = epoch;
+    return true;
+}
+
 static const char *with_opening(struct journal *journal, const char *why)
 {
     const struct runbook_opening *opening = &journal->runbook->opening;
@@ -124,12 +163,14 @@ void check_runbook_quorum(const struct facts *facts)
     w.now = walk_state_of(&w, first);
     w.kept_down = journal->runbook->start.is_declared ? journal->runbook->start.down : 0;
     unsigned blamed = 0; /* the kinds of changes */
+    size_t stopped_epoch = SIZE_MAX;
     for (struct walk_step step; walk_next(&w, &step);) {
         const struct cause cause = step.cause;
         if (is_before_service(&w)) {
-            continue;
-        }
-        if (cause.change == NULL) {
+            if (step.is_lost || step.is_lost_without_faults) {
+                rule_exempted(journal, RULE_RUNBOOK_QUORUM, EXEMPTION_ONLY_LOCALHOST);
+            }
+        } else if (cause.change == NULL) {
             if (step.is_lost) {
                 walk_exempt_outage(&w, EXEMPTION_FAULT_OUTAGE);
             }
@@ -142,6 +183,10 @@ void check_runbook_quorum(const struct facts *facts)
             }
         } else if (step.is_lost_without_faults ||
                    (step.is_lost && !was_safe_when_decided(&w, cause))) {
+            if (is_first_stop_of_founder(&w, cause, &stopped_epoch)) {
+                walk_exempt_outage(&w, EXEMPTION_LONE_FOUNDER);
+                continue;
+            }
             if ((blamed & KIND(cause.change->kind)) == 0) {
                 fail(&w, cause);
             }

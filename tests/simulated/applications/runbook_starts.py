@@ -134,6 +134,13 @@ class FurtherListeners(ListenerCase):
 
 
 class Repairs(backups.Case):
+    def test_a_restored_member_may_be_restarted_once_before_the_others_join(self):
+        script, words = "restore 1; start 1; sleep 3; ssh n1 systemctl restart etcd; ", ("--members=2", "--from=lost-data")
+        said = self.table(f"{backups.FUNCTIONS}{script}join 2", "--faults=none", "--effect=voters=2", *words,
+                          "--effect=revision=any", f"--known={backups.PROMOTION_BUG}")
+        self.assertIn("users and roles were not checked", " ".join(said.split()))
+        self.fails(f"{script}ssh n1 systemctl restart etcd", "runbook/quorum/stop", "stops n1", *words)
+
     def test_restored_members_have_to_reach_each_other(self):
         script = backups.FUNCTIONS.replace(":2380", ":2390") + "restore 1 2 3; start 1 2 3"
         self.fails(script, "runbook/serves", "is not reachable at its peer URL http://10.0.0.1:2390", "--from=lost-data")

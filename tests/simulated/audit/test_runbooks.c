@@ -251,6 +251,37 @@ static void test_only_a_real_restore_may_stop_the_cluster_and_drop_writes(void *
     BEYOND(EXEMPTION_AFTER_BACKUP);
 }
 
+#define RESTART_N1 "sleep 1; ssh n1 systemctl restart etcd; "
+#define EMPTY \
+    HEAD "members: [n1]\nboot: cold\nhosts: {unconfigured: true}\nrunbook: true\nuntil: 1m\n"
+#define START_AT(host)                                                                \
+    "ssh n1 'printf \"ETCD_%s_CLIENT_URLS=http://" host ":2379\n\" LISTEN ADVERTISE " \
+    ">/etc/default/etcd; systemctl start etcd'; sleep 1; "
+
+static void test_the_only_voter_of_a_new_cluster_may_be_restarted_once(void **state)
+{
+    (void)state;
+    passes(ONE "runbook: true\n",
+           SAVE("n1") STOP("n1") RESTORE("1", "default", "") "sleep 2; " RESTART_N1, "from ");
+    EXEMPTED(EXEMPTION_LONE_FOUNDER);
+    fails(ONE "runbook: true\n", RESTART_N1, "runbook/quorum/stop", 1, "stops n1");
+    BEYOND(EXEMPTION_LONE_FOUNDER);
+}
+
+static void test_only_an_etcd_on_localhost_may_be_thrown_away(void **state)
+{
+    struct fixture f;
+    (void)state;
+    run_script(&f, EMPTY, START_AT("127.0.0.1") STOP("n1") START_AT("0.0.0.0"));
+    assert_int_equal(f.run->journal->failures.count, 0);
+    teardown(&f);
+    EXEMPTED(EXEMPTION_ONLY_LOCALHOST);
+    run_script(&f, EMPTY, START_AT("0.0.0.0") STOP("n1") START_AT("0.0.0.0"));
+    assert_true(f.run->journal->tally.rules[RULE_RUNBOOK_QUORUM].broken > 0);
+    teardown(&f);
+    BEYOND(EXEMPTION_ONLY_LOCALHOST);
+}
+
 static void test_members_have_to_be_restored_from_one_file(void **state)
 {
     struct fixture f;
@@ -320,6 +351,8 @@ int main(void)
         cmocka_unit_test(test_success_needs_the_stated_number_of_voters),
         cmocka_unit_test(test_a_machine_that_founds_its_own_cluster_is_found),
         cmocka_unit_test(test_only_a_real_restore_may_stop_the_cluster_and_drop_writes),
+        cmocka_unit_test(test_the_only_voter_of_a_new_cluster_may_be_restarted_once),
+        cmocka_unit_test(test_only_an_etcd_on_localhost_may_be_thrown_away),
         cmocka_unit_test(test_members_have_to_be_restored_from_one_file),
         cmocka_unit_test(test_a_backup_script_has_to_leave_a_usable_file),
         cmocka_unit_test(test_a_stated_effect_has_to_be_true_and_observed),

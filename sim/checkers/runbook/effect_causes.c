@@ -191,6 +191,12 @@ static struct explanation explain_old_value(const struct comparison *c, const st
                                                        "etcd %s on %s has no such setting",
                                                        value_in_words(journal, version), name)};
     }
+    if (files.last.change == NULL && f->topic == TOPIC_VERSIONS) {
+        return (struct explanation){
+            .why =
+                text_printf(journal->mem, "no command has replaced the binary that %s runs", name),
+            .advice = "install the new etcd at the path that the unit executes (`systemctl cat`)"};
+    }
     if (files.last.change == NULL) {
         return (struct explanation){
             .why = text_printf(journal->mem, "no command has changed a file on %s", name),

@@ -120,6 +120,21 @@ static const char *with_opening(struct journal *journal, const char *why)
     return text_printf(journal->mem, "%s\n%s", why, failure_wrapped(journal, line));
 }
 
+/* Returns the stop of another voter by another command that has not ended at this stop. */
+static struct cause concurrent_stop(const struct walk *w, struct cause stop)
+{
+    const uint64_t down = quorum_voters(w->journal, &w->now) & w->kept_down;
+    for (size_t i = 0; i < w->journal->member_count; i++) {
+        const struct cause other = w->causes[i];
+        if ((down & bit(i)) != 0 && other.change != NULL && other.change->kind == CHANGE_STOP &&
+            other.command != stop.command && other.command->attempt == stop.command->attempt &&
+            other.command->to_ns > stop.change->time_ns) {
+            return other;
+        }
+    }
+    return (struct cause){0};
+}
+
 static void fail(const struct walk *w, struct cause cause)
 {
     static const struct {
@@ -138,6 +153,14 @@ static void fail(const struct walk *w, struct cause cause)
     }
     struct breach breach = walk_breach(
         w, text_printf(journal->mem, "command %zu", cause_number(journal, cause)), cause.change);
+    const struct cause other = concurrent_stop(w, cause);
+    if (cause.change->kind == CHANGE_STOP && w->now.config->voter_count >= 3 &&
+        other.change != NULL) {
+        breach.why =
+            text_printf(journal->mem, "%s\ncommands %zu and %zu ran at the same time", breach.why,
+                        cause_number(journal, other), cause_number(journal, cause));
+        advice = "restart one member at a time, and wait until it is healthy before the next";
+    }
     if (journal->s->hosts.is_unconfigured) {
         breach.why = with_opening(journal, breach.why);
     }

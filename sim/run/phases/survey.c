@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "cluster/scripts.h"
+#include "fault/installed_files.h"
 #include "journal/runbook.h"
 #include "phases/phases.h"
 #include "scenario/etcd_settings.h"
@@ -121,6 +122,54 @@ static void warn_of_unknown_variables(const struct timeline *t)
     journal_add_caveat(t->journal, CAVEAT_UNFINISHED, buf_cstr(&text), 1);
 }
 
+/* True if a line of the member's log has "permission denied" for a path in this directory. */
+static bool has_logged_denial(const struct member *m, const char *directory)
+{
+    const char *itself = text_printf(m->cluster->journal->mem, "%s: permission denied", directory);
+    const char *below = text_printf(m->cluster->journal->mem, "%s/member", directory);
+    for (struct slice rest = task_output(m->node, ENV_STDERR); rest.len > 0;) {
+        const struct slice line = slice_cut(&rest, '\n');
+        if (text_find(line, itself) >= 0 ||
+            (text_find(line, below) >= 0 && text_find(line, "permission denied") >= 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds to runbook_record.wrong_settings if etcd has exited because it may not use its data. */
+static void note_denied_data(struct journal *journal, const struct member *m)
+{
+    if (m->scripted == NULL || m->node == NULL || m->view->running || m->view->exit_code <= 0) {
+        return;
+    }
+    const struct installed_files *files = member_installed_files(m);
+    const char *path = member_flag(m->spec, &m->view->flags, "data-dir");
+    if (files == NULL || files->member_user == 0 || path == NULL || *path == '\0') {
+        return;
+    }
+    const char *directory = text_printf(journal->mem, "/%s", path);
+    if (!has_logged_denial(m, directory)) {
+        return;
+    }
+    const char *service = journal->s->hosts.user != NULL ? journal->s->hosts.user : "etcd";
+    const char *user = files->member_user == files->data_user
+                           ? service
+                           : text_printf(journal->mem, "%u", files->member_user);
+    const char *earlier = journal->runbook->wrong_settings;
+    struct buf text = {.mem = journal->mem};
+    if (earlier != NULL) {
+        buf_printf(&text, "%s\n", earlier);
+    }
+    buf_printf(&text,
+               "%s runs as the user %s, who may not use its data directory; before its start, "
+               "run `chown -R %s ",
+               m->spec->name, user, user);
+    text_printable(&text, slice_str(directory));
+    buf_add_str(&text, "`");
+    journal->runbook->wrong_settings = buf_cstr(&text);
+}
+
 static void read_logs(const struct timeline *t)
 {
     const char **all = mem_zalloc(t->mem, SCENARIO_MEMBERS_MAX, sizeof(all[0]));
@@ -138,6 +187,9 @@ static void read_logs(const struct timeline *t)
     if (t->s->runbook) {
         t->journal->runbook->wrong_settings =
             given_peers_explain(&t->cluster, ~t->journal->survey.serving);
+        for (size_t i = 0; i < t->member_count; i++) {
+            note_denied_data(t->journal, &t->members[i]);
+        }
     }
     warn_of_unknown_variables(t);
 }

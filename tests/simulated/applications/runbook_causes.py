@@ -88,6 +88,18 @@ class Members(Case):
     def test_a_member_that_is_only_stopped_has_no_such_cause(self):
         self.assertRegex(self.reason(on("n3", RESTART, "systemctl stop etcd")), "^the runbook reports success")
 
+    def test_restarts_at_the_same_time_are_named(self):
+        reason = self.reason(f"ssh n2 {RESTART} & ssh n3 {RESTART} & wait")
+        self.assertRegex(reason, "restart one member at a time.* commands [12] and [12] ran at the same time")
+        self.assertNotIn("same time", self.reason(on("n2", "systemctl stop etcd") + on("n3", RESTART) + on("n2", START)))
+
+    def test_data_that_etcd_may_not_use_needs_chown(self):
+        def script(user):
+            return on("n3", "systemctl stop etcd", f"chown -R {user} {DATA}", START, "sleep 3")
+        self.assertIn(f"n3 runs as the user etcd, who may not use its data directory; before its start, run `chown -R etcd {DATA}`",
+                      self.reason(script("root")))
+        self.once(script("root") + script("etcd"))
+
     def test_the_wrong_peer_url_of_an_addition_is_named(self):
         self.assertIn("but the member list has it at http://10.0.0.3:2379", self.reason(add_again(f"rm -r {DATA}", port=2379)))
 
@@ -127,6 +139,11 @@ class Certificates(Case):
 class Effects(Case):
     def test_a_forced_cluster_explains_the_missing_voters(self):
         self.assertIn("n1 was started with force-new-cluster", self.reason(FORCE, "--from=lost-quorum", "--effect=voters=3"))
+
+    def test_a_binary_that_is_only_copied_to_tmp_has_replaced_nothing(self):
+        reason = self.reason(on("n1", "echo new >/tmp/etcd.new", RESTART), *ALONE, "--effect=version=3.5.16")
+        self.assertIn("no command has replaced the binary that n1 runs", reason)
+        self.assertNotIn("reaches each member", reason)
 
     def test_the_removal_of_another_member_is_named(self):
         self.assertIn("command 1 removes n2, not n3", self.reason(removal("n2"), "--effect=remove=n3"))

@@ -1,5 +1,6 @@
 /* Opens a chart, and finds the manifests of a case. */
 #include "base/text.h"
+#include "manifest/entry_point.h"
 #include "releases.h"
 #include "render.h"
 #include "scenario/upgrade.h"
@@ -103,7 +104,8 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem,
     }
     chart->first = r->manifest;
     ARRAY_EACH (omission, chart->first->omissions) {
-        if ((omission->occasions & MANIFEST_ON_INSTALL) == 0 && omission->service == NULL) {
+        if ((omission->occasions & (MANIFEST_ON_INSTALL | MANIFEST_ON_EARLY_EXIT)) == 0 &&
+            omission->service == NULL) {
             /* The runs name the others. */
             chart_warn(chart, omission->text);
         }

@@ -1,6 +1,7 @@
 /* Decides in which image a container runs, and whether this machine's programs can stand in for an
  * image that is not given. */
 #include "base/text.h"
+#include "manifest/entry_point.h"
 #include "reading.h"
 
 /* Asking etcd for a flag takes a start of it. All versions have these. */
@@ -33,6 +34,7 @@ struct image {
     bool is_shell_assumed;         /* nothing is known of its tag, so it may have none */
     const char *lacks;             /* programs, separated by blanks */
     bool is_plain;                 /* it is known to have no ENTRYPOINT */
+    bool loses_entry_point;        /* it is left out, and may have one */
     bool has_root;                 /* it is known to run as root */
     unsigned long version;         /* of etcd 3, by its tag; 0: unknown */
     const struct app_image *given; /* NULL: none */
@@ -103,6 +105,8 @@ static struct image image_of(struct reading *r, const struct tree *t)
         text_printf(r->mem, "^/%.*s$", (int)(end - image.reference), image.reference);
     if (reading_leaves_out(r, "Image", container) || strcmp(path, "^/etcd$") == 0) {
         image.kind = IMAGE_ETCD;
+        image.loses_entry_point =
+            !text_has_any(path, "^/etcd$|" KUBERNETES_IMAGES "|" RELEASE_IMAGES "|" SYSTEM_IMAGES);
     } else if (text_has_any(path, KUBERNETES_IMAGES "|" RELEASE_IMAGES)) {
         const bool is_release = text_has_any(path, RELEASE_IMAGES) || etcd_image_is_copy(tag);
         image.kind = is_release ? IMAGE_RELEASE : IMAGE_ETCD;
@@ -297,6 +301,14 @@ void images_resolve(struct reading *r, const struct tree *t, struct manifest_con
         shells_provide(r, t, image.shell, c);
     }
     check_user(r, t, &image, c);
+    if (image.loses_entry_point && image.given == NULL && t == r->container &&
+        field_texts(r, t, "command").count == 0) {
+        reading_omit(r, tree_get(t, "image"), MANIFEST_ON_EARLY_EXIT,
+                     "etcd has exited before any pod served, and ran without the entry point of "
+                     "%s, which may supply settings; pass --image %s=DIR, or set them in the "
+                     "chart's values",
+                     image.reference, c->name);
+    }
 }
 
 static bool has_livez(unsigned long version)

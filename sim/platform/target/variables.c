@@ -60,8 +60,8 @@ int target_set_variables(struct target *target, struct text_list given, struct b
         }
         if (flag != NULL) {
             buf_printf(why,
-                       "--env: %s sets a flag, which the checks have to know; use --flag %s=VALUE, "
-                       "or set it in your chart or start script",
+                       "--env: %s sets a flag, which the checks have to know; with a chart or "
+                       "start script, set it there, and otherwise use --flag %s=VALUE",
                        name, flag);
             return ERR_USAGE;
         }

@@ -3,6 +3,7 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "journal/rule_results.h"
+#include "manifest/entry_point.h"
 #include "pods/pods.h"
 #include "run.h"
 
@@ -39,6 +40,21 @@ static void fail_upgrade(struct run *run, const struct pods *pods)
         ->time_ns = pods->failed_upgrade_ns;
 }
 
+static bool has_exited_before_any_served(const struct timeline *t)
+{
+    ARRAY_EACH (epoch, t->journal->epochs) {
+        if (epoch->served) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        if (t->pods->all[i].etcd_exit != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void omissions_check(struct run *run)
 {
     struct journal *journal = run->journal;
@@ -58,6 +74,9 @@ void omissions_check(struct run *run)
         if (f->verdict >= VERDICT_UNMET) {
             const size_t known = pods->omissions.count;
             pods_meet(pods, MANIFEST_ON_FAILURE);
+            if (has_exited_before_any_served(run->timeline)) {
+                pods_meet(pods, MANIFEST_ON_EARLY_EXIT);
+            }
             since_ns = pods->omissions.count > known
                            ? MIN(since_ns, MIN(f->time_ns, journal->end_ns))
                            : since_ns;

@@ -38,6 +38,33 @@ class Case(chart_case.Case):
         return " ".join(self.quorate(*words, code=code).split())
 
 
+class EntryPoints(Case):
+    LEFT_OUT = "--manifest", "m.yaml", "--leave-out", "Image/etcd"
+    OWN = {"name": "etcd", "image": "example.com/own/etcd", "volumeMounts": [chart_case.DATA],
+           "securityContext": {"readOnlyRootFilesystem": True}}
+    FLAGS = chart_case.ETCD.split()[1:]
+    NO_DATA_DIR = [flag for flag in FLAGS if not flag.startswith("--data-dir")]
+
+    def test_an_exit_at_the_first_start_may_be_for_lack_of_the_entry_point(self):
+        self.check(IDLE, manifest({**self.OWN, "args": self.NO_DATA_DIR}), "may supply settings", "--image etcd=DIR",
+                   "read-only file system", options=self.LEFT_OUT, code=UNDECIDED)
+
+    def test_a_command_replaces_the_entry_point_so_the_exit_is_a_stall(self):
+        self.check(IDLE, manifest({**self.OWN, "command": ["etcd"], "args": self.NO_DATA_DIR}), "verdict: stalled",
+                   options=self.LEFT_OUT, code=3)
+
+    def test_a_cluster_that_has_served_keeps_its_failure(self):
+        spoil = chart_case.hook("cd /var/run/etcd; mv data old; touch data")
+        said = self.check(chart_case.DELETION, manifest({**self.OWN, "args": self.FLAGS, "lifecycle": spoil}),
+                          "etcd-0 exited by itself", options=self.LEFT_OUT, code=None)
+        self.assertIn("verdict: aborted", said)
+        self.assertNotIn("supply", said)
+
+    def test_a_variable_for_a_flag_is_to_be_set_in_the_chart(self):
+        self.check(IDLE, manifest({**self.OWN, "args": self.FLAGS}), "with a chart or start script, set it there",
+                   options=(*self.LEFT_OUT, "--env", "ETCD_DATA_DIR=/data"), code=None)
+
+
 class Options(Case):
     def test_a_pass_names_what_is_left_out(self):
         text = manifest({"name": "etcd", "image": "example.com/own/etcd", "args": chart_case.ETCD.split()[1:],

@@ -125,6 +125,22 @@ static void check_routing(struct reading *r, const struct tree *spec,
     }
 }
 
+/* The token of a cluster is no address, and charts often take the release's name for it. */
+static bool pods_name(const struct reading *r, const char *service)
+{
+    static const char flag[] = "--initial-cluster-token=";
+    const size_t len = strlen(service);
+    for (const char *at = r->pod_text; len > 0 && (at = strstr(at, service)) != NULL; at += len) {
+        const size_t before = (size_t)(at - r->pod_text);
+        if ((before == 0 || strchr(LABEL_BYTES, at[-1]) == NULL) &&
+            (at[len] == '\0' || strchr(LABEL_BYTES, at[len]) == NULL) &&
+            (before < strlen(flag) || strncmp(at - strlen(flag), flag, strlen(flag)) != 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void read_service(struct reading *r, struct object *o)
 {
     const struct tree *metadata = tree_get(o->tree, "metadata");
@@ -135,7 +151,7 @@ static void read_service(struct reading *r, struct object *o)
     const bool governs = strcmp(o->name, r->manifest->service_name) == 0;
     struct manifest_service service = {.ordinals = selects ? labels_match(r, selector) : 0};
     if (service.ordinals == 0 && !(selects && governs)) {
-        if (text_has_name(r->pod_text, o->name)) {
+        if (pods_name(r, o->name)) {
             reading_omit(r, NULL, MANIFEST_ON_FAILURE,
                          "the pods name the Service %s, whose endpoints are not simulated; to test "
                          "without it, pass --leave-out Service/%s",

@@ -65,6 +65,14 @@ class EntryPoints(Case):
                    options=(*self.LEFT_OUT, "--env", "ETCD_DATA_DIR=/data"), code=None)
 
 
+class OtherServices(Case):
+    def test_the_token_of_the_cluster_does_not_name_a_service(self):
+        service = '\n---\n{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "db"}, "spec": {"selector": {"a": "b"}}}'
+        start = f"exec {chart_case.ETCD} --initial-cluster-token=db"
+        self.assertNotIn("Service/db", self.check(IDLE, manifest(container(start)) + service))
+        self.check(IDLE, manifest(container(f"URL=http://db:80 {start}")) + service, "the pods name the Service db")
+
+
 class Options(Case):
     def test_a_pass_names_what_is_left_out(self):
         text = manifest({"name": "etcd", "image": "example.com/own/etcd", "args": chart_case.ETCD.split()[1:],

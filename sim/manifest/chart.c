@@ -1,6 +1,5 @@
 /* Opens a chart, and finds the manifests of a case. */
 #include "base/text.h"
-#include "manifest/entry_point.h"
 #include "releases.h"
 #include "render.h"
 #include "scenario/upgrade.h"

@@ -1,7 +1,6 @@
 /* Decides in which image a container runs, and whether this machine's programs can stand in for an
  * image that is not given. */
 #include "base/text.h"
-#include "manifest/entry_point.h"
 #include "reading.h"
 
 /* Asking etcd for a flag takes a start of it. All versions have these. */

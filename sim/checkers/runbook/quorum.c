@@ -60,8 +60,8 @@ static bool was_safe_when_decided(const struct walk *w, struct cause cause)
                               sample->open);
 }
 
-/* True while a cluster that the runbook creates has served nobody but its own machines, like the
- * etcd that a package starts on localhost. No client has a quorum to lose until then. */
+/* True while a cluster that the runbook creates has served clients only on localhost, like the
+ * etcd that a package starts. No client has a quorum to lose until then. */
 static bool is_before_service(const struct walk *w)
 {
     const struct runbook_opening *opening = &w->journal->runbook->opening;

@@ -3,7 +3,6 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "journal/rule_results.h"
-#include "manifest/entry_point.h"
 #include "pods/pods.h"
 #include "run.h"
 

@@ -139,9 +139,10 @@ struct manifest_service {
 /* The events of a run on which a part of a manifest can have an effect. */
 enum manifest_occasion {
     MANIFEST_ON_INSTALL = 1,
-    MANIFEST_ON_UPGRADE = 2, /* a change of the replicas */
+    MANIFEST_ON_UPGRADE = 2, /* also a change of the replicas */
     MANIFEST_ON_DELETION = 4,
-    MANIFEST_ON_FAILURE = 8 /* it can only explain why a run fails */
+    MANIFEST_ON_FAILURE = 8,    /* it can only explain why a run fails */
+    MANIFEST_ON_EARLY_EXIT = 16 /* a run fails in which etcd has exited before any pod served */
 };
 
 /* A part of the manifest that is not simulated, and could change a result. */

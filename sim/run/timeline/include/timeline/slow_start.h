@@ -1,6 +1,6 @@
 /* The fault `slow-start` of runbooks and pods. etcd opens its ports before it reads its database,
- * so the process is suspended as soon as it listens. Whoever waits only for a port continues too
- * early. */
+ * so the process is suspended as soon as it listens. A script or probe that checks only the port
+ * continues too early. */
 #ifndef TIMELINE_SLOW_START_H
 #define TIMELINE_SLOW_START_H
 

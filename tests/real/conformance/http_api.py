@@ -180,7 +180,7 @@ class Side:
 
     def masked(self, text):
         for old, new in self.mask:
-            text = text.replace(old, new)
+            text = re.sub(rf"(?<!\d){old}(?!\d)", new, text)
         return text
 
 

@@ -92,9 +92,8 @@ static bool has_stopped_cluster(const struct journal *journal)
 }
 
 /* Looks at the last restore on each machine. A restore is for the whole cluster, so it has failed
- * if it was in vain on a quorum, or if the runbook has stopped the cluster. On fewer members of a
- * cluster that goes on serving, it may be the test of a cold backup, or a repair that then took
- * another way. */
+ * if it had no effect on a quorum, or if the runbook has stopped the cluster. On a minority of a
+ * cluster that still serves, it may be the test of a cold backup, or an abandoned repair. */
 static void check_restore_processes(struct journal *journal)
 {
     const struct backup_record *record = journal->runbook->backups;

@@ -1,9 +1,9 @@
 /* `pods: {slow-start: true}`: the etcd of a pod that replaces another one loads its database
  * for POD_LOAD_NS, whatever its probes are.
  *
- * A startup or readiness probe that fails meanwhile holds the rollout back for any length of load,
- * so that one ends after SLOW_START_NS. In a larger cluster, a load goes on while the rollout takes
- * further pods down, until the quorum is lost. */
+ * If a startup or readiness probe fails meanwhile, the rollout would wait for a load of any length,
+ * so the load ends after SLOW_START_NS. In a larger cluster, a load continues while the rollout
+ * deletes further pods, until the quorum is lost. */
 #include "impl.h"
 #include "journal/member_sets.h"
 

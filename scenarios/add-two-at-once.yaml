@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: add-two-at-once
 about: |
   Two members are added at the same time, through different members. One change is made. The other

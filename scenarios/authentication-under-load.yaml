@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: authentication-under-load
 about: |
   Authentication is enabled and disabled while unauthenticated clients write and leaders change. Each change

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: automatic-compaction
 about: |
   With `auto-compaction-retention: 10m` the leader compacts every ten minutes, at the revision of about ten minutes

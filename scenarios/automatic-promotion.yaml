@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: automatic-promotion
 about: |
   The second member of a cluster is added in two ways, and starts ten seconds later. As a voter it

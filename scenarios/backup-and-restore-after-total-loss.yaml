@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: backup-and-restore-after-total-loss
 about: |
   All three members are lost with their disks, and only a backup remains, taken some seconds before.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: balancer-dead-endpoint
 about: |
   One of three servers crashes. The machine resets its connections, so every client knows at

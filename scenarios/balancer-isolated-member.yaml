@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: balancer-isolated-member
 about: |
   One of three members is partitioned from the other two for 20 s, but clients reach it. It accepts

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: balancer-lost-packets
 about: |
   All packets to and from one of three servers are dropped for 20 s. A client notices it by its own

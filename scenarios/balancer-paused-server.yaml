@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: balancer-paused-server
 about: |
   The process of one of three servers is paused for 20 s, while its machine keeps the connections

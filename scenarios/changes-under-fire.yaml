@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: changes-under-fire
 about: |
   Members are added, promoted and removed while links lose and reorder messages and the leader

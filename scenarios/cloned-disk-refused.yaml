@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: cloned-disk-refused
 about: |
   A member starts with a copy of another member's disk. It would duplicate that member's identity

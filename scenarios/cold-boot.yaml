@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: cold-boot
 about: Three members are started one by one. The second one makes a quorum, and the third one has to catch up.
 members: [n1, n2, n3]

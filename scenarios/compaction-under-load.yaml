@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: compaction-under-load
 about: |
   After a compaction is applied, every member refuses to read the older revisions. Each member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: damage-within-the-budget
 about: |
   Writes are misdirected on all disks, processes are killed and the power fails, repeatedly. But no

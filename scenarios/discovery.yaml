@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: discovery
 about: |
   Three members find each other through a discovery service. It is down while the second one starts, and that one

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: disk-full
 about: |
   The leader's disk fills up while clients write. Before the disk is full the member raises an alarm

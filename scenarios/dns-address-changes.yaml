@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: dns-address-changes
 about: |
   A cluster moves to another network: all members stop, and start with new addresses. Their peer URLs have host names,

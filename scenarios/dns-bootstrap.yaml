@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: dns-bootstrap
 about: |
   Three members know only a domain. At first it lists a server that no longer exists; their own records appear 5 s

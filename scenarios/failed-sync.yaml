@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: failed-sync
 about: |
   An fsync of the leader's WAL fails once. The unsynced pages are lost, and the next fsync would

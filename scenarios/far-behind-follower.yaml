@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: far-behind-follower
 about: |
   A follower was down until the leader had compacted the entries it needs, so it gets a snapshot, in

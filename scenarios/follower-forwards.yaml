@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: follower-forwards
 about: |
   A follower serves all requests: it forwards writes and member changes to the leader, and asks it for

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: followers-come-and-go
 about: |
   One of three members is unavailable at a time: crashed, without power, paused, partitioned, or

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: force-new-cluster-loses-writes
 about: |
   Forcing a new cluster loses acknowledged writes that the surviving member does not have. Two of

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: force-new-cluster-of-a-learner
 about: |
   Both voters are lost, and only a learner with all the data is left. It can never become leader by

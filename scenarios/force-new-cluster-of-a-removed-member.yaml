@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: force-new-cluster-of-a-removed-member
 about: |
   A member was removed, and then all other members are lost. Only its data directory is left, and

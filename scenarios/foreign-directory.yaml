@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: foreign-directory
 about: |
   Members are started with the data directory of another cluster, as when an operator copies the wrong

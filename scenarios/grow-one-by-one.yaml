@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: grow-one-by-one
 about: |
   One member becomes five: each new member is added and started before the next one is added. Only

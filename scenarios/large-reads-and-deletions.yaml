@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-reads-and-deletions
 about: |
   Clients read all keys at once and delete all keys at once while others write. Members do this work in steps of a few

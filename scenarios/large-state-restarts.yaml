@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-state-restarts
 about: |
   Members with several megabytes of keys crash and have disk faults. A restarted member replays its WAL from the disk,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: leader-removes-itself
 about: |
   The leader is asked to remove itself. It does so, transfers leadership, and exits with code 0. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: learner-joins-behind
 about: |
   One of three voters fails while a new learner catches up over a slow link. A learner does not

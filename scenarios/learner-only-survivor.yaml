@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: learner-only-survivor
 about: |
   The only voter is lost, and a learner with all the data survives. It serves serializable reads,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: learner-promote
 about: |
   The safe way from one member to two: the new member joins as a learner, which does not count

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: leases-renewed-late
 about: |
   Client requests are delayed by almost the lease TTL, so that some renewals arrive when the lease has

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: leases-under-faults
 about: |
   Clients take leases for their keys, renew them a few times, and let them expire, while leaders

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: locks-under-faults
 about: |
   Clients take locks, hold them for a moment and release them, while members crash and are

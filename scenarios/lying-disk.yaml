@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lying-disk
 about: |
   A follower's disk acknowledges fsyncs without persisting the data. No process can detect that.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: member-from-an-old-copy
 about: |
   A member's directory is replaced by an older copy, for instance from an image of its machine. The

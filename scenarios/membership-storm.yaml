@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: membership-storm
 about: |
   Several membership changes a second, without pre-vote and the strict reconfiguration check, while members crash

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: minority-partition
 about: |
   A network partition separates the leader and one follower from the other three members. Clients

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: nightly
 about: |
   Random fault injection of every kind: crashes, power failures, partitions, network and disk faults, membership

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: old-entries-from-the-disk
 about: |
   Members keep only the newest entries of the log in memory. A follower that was away gets the older ones,

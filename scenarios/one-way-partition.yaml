@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: one-way-partition
 about: |
   The leader's links are cut in one direction. If it cannot send, it is replaced. If it cannot receive,

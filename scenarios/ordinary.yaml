@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: ordinary
 about: |
   Is my etcd, with my flags, correct under ordinary faults? Clients use keys, transactions, watches and leases, also

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: power-cut
 about: |
   All members lose power while clients write, and no acknowledged write is lost. On real processes,

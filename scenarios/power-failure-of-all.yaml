@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: power-failure-of-all
 about: |
   The power of the whole cluster fails repeatedly while clients write. Unsynced data is

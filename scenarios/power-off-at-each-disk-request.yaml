@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: power-off-at-each-disk-request
 about: |
   The leader loses power at a different disk operation in each case. All acknowledged writes exist

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: quota
 about: |
   Old revisions of ten keys reach the quota. The member that receives the put raises a NOSPACE alarm, and all

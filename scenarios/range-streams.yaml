@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: range-streams
 about: |
   Clients read ranges with RangeStream while keys change, revisions are compacted, and members crash or are cut off.

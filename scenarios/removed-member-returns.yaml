@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removed-member-returns
 about: |
   A member is removed while it is down, and started again with its old directory. It learns that it

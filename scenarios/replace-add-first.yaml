@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: replace-add-first
 about: |
   A member has failed for good, and its replacement is added before the failed member is removed.

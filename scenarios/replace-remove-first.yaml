@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: replace-remove-first
 about: |
   A failed member is replaced in the right order: remove it, add the new member, start the new

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restart-while-stalled
 about: |
   A member of a stalled cluster is restarted, which makes things worse: a member serves only after

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: returning-member-with-pre-vote
 about: |
   With pre-vote, a member that was cut off first asks whether it could win an election. It could not, so

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: returning-member-without-pre-vote
 about: |
   Without pre-vote, a member that was cut off starts elections all the time, and its term grows. When it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: rot-in-a-minority
 about: |
   Durable bytes in a follower's WAL become corrupt. The member does not notice while it runs. At its

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: rot-in-the-only-copy
 about: |
   The WAL of a single-member cluster becomes corrupt. No other member has the entries, so the member

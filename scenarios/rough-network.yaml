@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: rough-network
 about: |
   All links lose, delay, duplicate and reorder messages while leadership is transferred and leaders

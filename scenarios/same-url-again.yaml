@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: same-url-again
 about: |
   `member add` with a peer URL that the cluster knows. It is refused while a member has the URL, whether

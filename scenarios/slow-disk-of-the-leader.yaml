@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: slow-disk-of-the-leader
 about: |
   The leader's disk is slow, and then stalls completely for a while. Entries are committed by the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-interrupted
 about: |
   The receiver or the sender of a snapshot crashes in the middle of a transfer over a slow link. The

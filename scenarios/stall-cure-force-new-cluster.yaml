@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stall-cure-force-new-cluster
 about: |
   The cluster of two-member-stall is recovered by forcing a new cluster. Its running member is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stall-cure-restore
 about: |
   The two-member stall is resolved by a snapshot restore. A stalled member still sends its snapshot,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stall-cure-start-member
 about: |
   To end the two-member stall without data loss, start the added member with the settings that `member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stall-in-three
 about: |
   Three members can stall, too, but later. An added member that is never started makes four voters and a

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: timeouts-that-took-effect
 about: |
   A write that timed out can still take effect. The leader writes it to its log, but its followers do not respond, and

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: torn-tail
 about: |
   A power failure during a write leaves only some of its sectors on the disk, or garbage. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: transactions-under-fire
 about: |
   Clients replace values by compare-and-swap, a transaction that puts a new value only if the key still

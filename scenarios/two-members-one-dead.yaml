@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: two-members-one-dead
 about: |
   Two members are less available than one: if either fails, the cluster stops, and the failed member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: unstarted-learner-then-voter
 about: |
   A learner that is never started does no harm: writes continue, but it cannot be promoted. Then a

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: voter-joins-behind
 about: |
   One of three voters fails while a new voter catches up over a slow link. Four voters need a quorum

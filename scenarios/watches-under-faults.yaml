@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: watches-under-faults
 about: |
   Clients watch all keys while members crash, are partitioned and compact their history. A watch

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: wiped-disk-rejoins
 about: |
   A voter's disk is replaced by an empty one, and the voter is started again with its old flags. It has

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: wiped-in-the-dark
 about: |
   A voter restarts with an empty disk and its original flags while it is partitioned, so it cannot learn

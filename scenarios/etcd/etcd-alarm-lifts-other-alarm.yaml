@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-alarm-lifts-other-alarm
 about: |
   Both alarms are raised, and NOSPACE is disarmed. The members then apply writes, although CORRUPT is still active.

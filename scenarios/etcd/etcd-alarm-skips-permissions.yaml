@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-alarm-skips-permissions
 about: |
   While there is a NOSPACE alarm, members check no permissions of writes, so a client without a user deletes a key.

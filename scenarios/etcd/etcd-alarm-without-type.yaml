@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-alarm-without-type
 about: |
   A request activates an alarm that has neither a type nor a member. Its key in the database is empty, so each member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-auth-reads-closed-database
 about: |
   A follower panics at an authenticated read while it installs a snapshot. It closes its old database before it gives

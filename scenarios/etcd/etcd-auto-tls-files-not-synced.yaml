@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-auto-tls-files-not-synced
 about: |
   A member with --peer-auto-tls loses power soon after its first start. etcd has written the certificate and the key

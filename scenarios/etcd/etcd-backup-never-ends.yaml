@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-backup-never-ends
 about: |
   A read of the database fails during a backup. The Snapshot RPC discards that error. It then sends empty chunks in an

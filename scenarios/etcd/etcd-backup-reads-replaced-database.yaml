@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-backup-reads-replaced-database
 about: |
   A follower installs a snapshot just after it has begun a backup. The backup opens the database file again by its name,

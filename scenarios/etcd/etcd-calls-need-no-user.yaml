@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-calls-need-no-user
 about: |
   Authentication is enabled, and a client without a user compacts the history.

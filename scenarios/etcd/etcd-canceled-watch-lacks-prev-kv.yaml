@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-canceled-watch-lacks-prev-kv
 about: |
   A client that reads slowly cancels watches with `prev_kv`. The member forgets that option at once, and sends the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-client-gives-up-at-learner
 about: |
   etcdctl has a voter and a learner as endpoints. If the learner gets a write, the command fails, although the learner

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-compaction-at-zero-alarms
 about: |
   After a compaction at revision 0, the periodic check raises CORRUPT on a healthy cluster. The members remember the

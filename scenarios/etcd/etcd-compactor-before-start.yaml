@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-compactor-before-start
 about: |
   A member panics if its start takes longer than the retention of automatic compaction. The compactor runs

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-corruption-check-asks-other-cluster
 about: |
   Two of three members are restored from a backup, and the third still runs in the old cluster. The periodic check

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-dead-stream-blocks-votes
 about: |
   After n2's power failure, n1 keeps reading a dead stream, so n2 sends its messages as HTTP requests, four at

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-defragment-crash-leaves-file
 about: |
   A member crashes before it renames its defragmented copy of the database. Earlier versions removed such a db.tmp file

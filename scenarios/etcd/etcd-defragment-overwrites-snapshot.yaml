@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-defragment-overwrites-snapshot
 about: |
   A follower loses acknowledged writes if it installs a snapshot while it is defragmented. The defragmentation renames

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-downgrade-unanswered
 about: |
   A healthy cluster enables a downgrade and cancels it. etcd 3.5 carries both requests out, but never responds to them.

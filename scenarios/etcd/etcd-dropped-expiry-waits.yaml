@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-dropped-expiry-waits
 about: |
   A leader drops proposals while it tries to transfer its leadership, here to a member that is down. If a lease expires

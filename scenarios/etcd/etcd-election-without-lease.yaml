@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-election-without-lease
 about: |
   The lease of a candidate in an election expires, which deletes its key. When the leader leaves, the

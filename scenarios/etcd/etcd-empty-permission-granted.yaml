@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-empty-permission-granted
 about: |
   A role is granted a permission whose range ends before it begins. Newer releases reject it.

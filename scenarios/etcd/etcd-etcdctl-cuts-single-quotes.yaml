@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-etcdctl-cuts-single-quotes
 about: |
   etcdctl cuts an argument in single quotes by the number of arguments on its line. A transaction then has another key

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-etcdctl-fields-need-header
 about: |
   The client library makes the response to `alarm disarm` itself, without a header. etcdctl panics if it is to print

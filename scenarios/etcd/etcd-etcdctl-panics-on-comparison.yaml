@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-etcdctl-panics-on-comparison
 about: |
   etcdctl passes the value of a comparison such as lease("k") = "0" to the client library as a string, and the library

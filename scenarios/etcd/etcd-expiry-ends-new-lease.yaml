@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-expiry-ends-new-lease
 about: |
   A client revokes a lease and grants a new one with the same ID. The old lease expires on the leader before these

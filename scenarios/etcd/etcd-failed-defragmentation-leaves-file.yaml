@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-failed-defragmentation-leaves-file
 about: |
   The disk is full while a defragmentation copies the database. The member closes the copy before it asks for its path,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-failed-defragmentation-panics
 about: |
   The disk refuses the temporary file of a defragmentation. The member returns an error and continues without a

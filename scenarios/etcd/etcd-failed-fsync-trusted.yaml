@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-failed-fsync-trusted
 about: |
   An fsync of the WAL fails, and etcd exits. Linux marks the pages clean and keeps them in its cache, so the restarted

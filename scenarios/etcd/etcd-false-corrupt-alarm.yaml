@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-false-corrupt-alarm
 about: |
   A healthy member raises CORRUPT and refuses writes. If no key is left, its hash includes the revisions that a

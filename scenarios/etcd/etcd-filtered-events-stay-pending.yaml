@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-filtered-events-stay-pending
 about: |
   A watch filters out puts. etcd counts their events as pending and never sends them, so the gauge

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-first-boot-interrupted
 about: |
   A new cluster of one member never serves after a crash in its first start. The member has created its log, and has

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-follower-cannot-promote
 about: |
   With authentication, root asks a follower to promote a learner. The follower forwards the request without the token,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-forced-cluster-drops-entry
 about: |
   After a power failure, --force-new-cluster discards the last entry of the log, although the database has applied

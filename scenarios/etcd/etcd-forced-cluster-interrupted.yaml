@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-forced-cluster-interrupted
 about: |
   A member crashes after its start with --force-new-cluster, before its first election. Its WAL has the removal of the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-forced-cluster-keeps-learner
 about: |
   --force-new-cluster removes the voters of the last snapshot, and the members that were added after it. A learner of

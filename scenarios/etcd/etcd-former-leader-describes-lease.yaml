@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-former-leader-describes-lease
 about: |
   A restarted former leader serves LeaseTimeToLive, which a follower still forwards to it. The client gets the TTL

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-generated-requests
 about: |
   Requests that neither etcdctl nor `calls` can send. Each case is one iteration of `random-edges`, whose seed generates

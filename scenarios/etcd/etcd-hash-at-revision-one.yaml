@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-hash-at-revision-one
 about: |
   Hash returns revision 1 while the member installs a snapshot. It reads the revision without the lock that the

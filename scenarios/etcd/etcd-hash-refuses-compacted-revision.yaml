@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-hash-refuses-compacted-revision
 about: |
   HashKV fails with "required revision has been compacted" at the revision of the last compaction, although Range

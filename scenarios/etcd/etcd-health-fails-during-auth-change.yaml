@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-health-fails-during-auth-change
 about: |
   A health check reads a key with a token of root that it takes at its start. If the member then enables authentication,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-initial-check-waits
 about: |
   All members restart together with the initial corruption check. Each asks its peers for their hashes, and responds to

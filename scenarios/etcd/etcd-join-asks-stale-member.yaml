@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-join-asks-stale-member
 about: |
   A learner has started but received no entries. A new voter asks it first for the member list, finds that list

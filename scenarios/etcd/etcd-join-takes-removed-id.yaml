@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-join-takes-removed-id
 about: |
   A member is removed and added again at the same address. The new process asks a peer for its ID, and that peer has

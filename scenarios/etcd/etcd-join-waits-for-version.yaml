@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-join-waits-for-version
 about: |
   Two added members start together, and neither ever joins. Each listens for its peers, and asks the other for its

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-keys-only-omits-lease
 about: |
   A read with `keys_only` reports no lease for a key that has one. etcd issue 22209, since 3.7.0.

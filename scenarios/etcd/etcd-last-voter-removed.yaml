@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-last-voter-removed
 about: |
   Without the strict check, a request to remove the only voter is committed. The member panics when it applies the

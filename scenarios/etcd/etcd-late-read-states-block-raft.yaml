@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-late-read-states-block-raft
 about: |
   A follower repeats its ReadIndex request every 500 ms while the leader is paused, and then gets all the responses. Its

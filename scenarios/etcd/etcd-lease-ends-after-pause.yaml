@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-lease-ends-after-pause
 about: |
   The leader is paused, and a new leader renews a lease. When the old one resumes, all its leases seem to have

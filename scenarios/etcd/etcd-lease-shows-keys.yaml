@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-lease-shows-keys
 about: |
   A user without any role asks for the keys of a lease, and gets their names.

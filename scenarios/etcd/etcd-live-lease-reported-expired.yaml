@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-live-lease-reported-expired
 about: |
   A restarted former leader reports a live lease as expired. It is back before its followers notice, and does not know

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-lock-without-lease
 about: |
   The lease of a client that waits for a lock expires, which deletes its key. When the holder leaves, the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-log-damaged-after-failed-write
 about: |
   After one failed write to its WAL, a member exits and never starts again. It has written a further record before it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-long-name-stops-members
 about: |
   A role whose name is longer than 32 KiB, the limit for keys in bbolt, makes each member exit that applies its

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-lost-log-panics
 about: |
   A follower starts from an older copy of its directory. The leader's next heartbeat commits an entry that the follower

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-member-change-not-stored
 about: |
   A learner is promoted, and the databases still have it as a learner. Only the simulator reads them. etcd issue 19557.

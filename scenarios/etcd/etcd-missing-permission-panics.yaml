@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-missing-permission-panics
 about: |
   A RoleGrantPermission request without a permission makes each member panic that applies it. Newer releases reject it.

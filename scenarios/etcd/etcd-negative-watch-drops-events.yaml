@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-negative-watch-drops-events
 about: |
   Before any compaction, a watch from revision -1 is accepted. A watch that is catching up at the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-new-database-torn
 about: |
   bbolt creates a database under its final name, with one write of four pages. A power failure before the fsync

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-new-leader-tells-endless-lease
 about: |
   A member reads the remaining time of a lease while it does not lead, and checks only afterwards whether it leads. If

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-new-token-called-outdated
 about: |
   A client adds a role, authenticates at the leader, and at once writes through a follower that lags. The follower

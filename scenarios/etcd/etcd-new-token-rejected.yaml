@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-new-token-rejected
 about: |
   A client authenticates at the leader, and at once uses its simple token at a distant follower. A token contains the

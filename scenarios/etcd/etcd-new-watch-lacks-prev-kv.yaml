@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-new-watch-lacks-prev-kv
 about: |
   A member starts a watch, and only then takes a lock to note its option `prev_kv`. The events in between are sent

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-no-leader-with-quorum
 about: |
   Without pre-vote, a member with an older log and a shorter election timeout keeps starting elections.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-old-database-returns
 about: |
   A follower installs a snapshot, and loses power before the rename of the new database is durable. Its old database

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-old-password-works
 about: |
   After a change of a password, the old one works again and the new one does not, until the next commit of the

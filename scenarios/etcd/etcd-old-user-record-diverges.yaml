@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-old-user-record-diverges
 about: |
   A user gets the role root and writes a key. n1 has not committed its database since, finds the old record of the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-older-snapshot-saved-last
 about: |
   A follower is slow to save its own snapshot, and saves a newer one from the leader meanwhile. At its next start it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-one-of-two-removed
 about: |
   The leader of two voters is removed, and stops. The other one loses power before the commit is on its disk.

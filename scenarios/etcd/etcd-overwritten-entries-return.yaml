@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-overwritten-entries-return
 about: |
   A former leader has many uncommitted entries. Its successor overwrites the first of them, and it takes a snapshot

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-paused-leader-renews-lease
 about: |
   The leader is paused and cut off. A new leader revokes a lease, and the old one renews it when it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-progress-before-events
 about: |
   A watch begins at an old revision and asks for its progress at once. The response names the newest

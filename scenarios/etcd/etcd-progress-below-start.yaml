@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-progress-below-start
 about: |
   A watch begins at a future revision and asks for its progress. The response names an older revision,

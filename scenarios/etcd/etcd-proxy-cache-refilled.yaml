@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-proxy-cache-refilled
 about: |
   The gRPC proxy drops a key from its cache before it passes a put on, and not afterwards. A read during the put caches

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-proxy-caches-range-of-txn
 about: |
   The gRPC proxy caches the response to a range within a transaction, whose header has only a revision. It then gives

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-proxy-drops-watch-cancellation
 about: |
   etcdctl watches through the gRPC proxy, its token expires, and the member restarts. The proxy resumes its own watch

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-proxy-keeps-open-ended-range
 about: |
   The gRPC proxy caches a range without an upper end as if it were empty, so no put drops it from the cache. A

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-proxy-resolver-spins
 about: |
   A gRPC proxy watches its resolver prefix. The member restarts after a compaction, so the watch cannot resume. The proxy

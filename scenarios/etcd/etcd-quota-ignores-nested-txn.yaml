@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-quota-ignores-nested-txn
 about: |
   A put that is larger than the quota succeeds inside a nested transaction. Newer releases refuse it, and raise the

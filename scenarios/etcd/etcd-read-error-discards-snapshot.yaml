@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-read-error-discards-snapshot
 about: |
   A follower has caught up by a snapshot. At its next start, one read of that .snap file fails. etcd renames the intact

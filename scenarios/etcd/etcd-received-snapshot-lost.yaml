@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-received-snapshot-lost
 about: |
   A follower records a leader's snapshot in its WAL before the name of the snapshot's database is durable. Up to etcd

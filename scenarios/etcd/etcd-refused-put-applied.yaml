@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-refused-put-applied
 about: |
   A put is refused because its lease does not exist, and then that lease is granted. The database stores the lease, but

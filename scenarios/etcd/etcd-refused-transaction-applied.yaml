@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-refused-transaction-applied
 about: |
   A transaction reads at a compacted revision and puts a key. The member that was asked refuses it, but

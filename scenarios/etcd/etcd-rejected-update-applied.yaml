@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-rejected-update-applied
 about: |
   `member update` asks for a peer URL that another member has, and is rejected. A member that restarts applies the entry

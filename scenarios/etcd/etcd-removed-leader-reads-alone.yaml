@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-removed-leader-reads-alone
 about: |
   The leader of two voters removes itself. One voter is left, so it confirms reads without asking anyone, although it is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-removed-member-panics
 about: |
   A removed member panics at a serializable read, because it closes its database while it still accepts requests.

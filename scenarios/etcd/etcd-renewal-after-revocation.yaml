@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-renewal-after-revocation
 about: |
   A follower has acknowledged the revocation of a lease, and the leader has not applied it yet, because it is

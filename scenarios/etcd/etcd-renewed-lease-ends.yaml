@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-renewed-lease-ends
 about: |
   The leader's disk stalls, and the others elect a new leader, which renews a lease. The old leader has

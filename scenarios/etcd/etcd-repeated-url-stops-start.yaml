@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-repeated-url-stops-start
 about: |
   --listen-peer-urls has the same URL twice. etcd binds the address twice, and exits.

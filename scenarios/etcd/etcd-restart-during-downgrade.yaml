@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-restart-during-downgrade
 about: |
   A member is down while a downgrade is canceled. Its database still says that the downgrade is enabled, so etcd 3.5

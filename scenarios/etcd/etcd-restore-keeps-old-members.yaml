@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-restore-keeps-old-members
 about: |
   A backup is restored as a new cluster. Its database still has the member of the old cluster, which etcd 3.6 would

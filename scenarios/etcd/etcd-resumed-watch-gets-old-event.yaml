@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-resumed-watch-gets-old-event
 about: |
   A watch of clientv3 without a start revision loses its connection before its first event. The client resumes at the

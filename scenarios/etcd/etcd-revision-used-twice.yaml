@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-revision-used-twice
 about: |
   A compaction removes the tombstone that has the newest revision, and the member is killed before it

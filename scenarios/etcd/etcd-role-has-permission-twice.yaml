@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-role-has-permission-twice
 about: |
   A role keeps its old permission for a range beside the new one, so a right is not taken away. This needs another

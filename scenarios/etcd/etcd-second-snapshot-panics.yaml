@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-second-snapshot-panics
 about: |
   A follower is slow to open the database of a snapshot, and gets a second snapshot meanwhile. It deletes the first

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-second-voter-waits
 about: |
   A cluster of one member adds a voter and starts it at once. The new member first asks the old one whether a downgrade

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-single-member-loses-write
 about: |
   A cluster of one member acknowledges a write before it has fsynced its WAL, and loses the write in a

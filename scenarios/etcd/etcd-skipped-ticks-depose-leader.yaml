@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-skipped-ticks-depose-leader
 about: |
   A restarted follower advances its election timer by all but two ticks when its second peer connects, even if it has

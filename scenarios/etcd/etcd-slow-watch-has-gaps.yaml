@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-slow-watch-has-gaps
 about: |
   Many watches share a stream that is read slowly, while the history is compacted. Instead of being

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-snapshot-waits-for-dead-peer
 about: |
   A follower gets no entries for 30 s if it loses power while it stores a snapshot. The leader waits for the response to

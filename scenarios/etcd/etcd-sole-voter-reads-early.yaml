@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-sole-voter-reads-early
 about: |
   The leader of two voters removes itself, and acknowledges a write that follows the removal. The other voter learns

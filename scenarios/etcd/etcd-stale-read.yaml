@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stale-read
 about: |
   A follower repeats its request for a read index, with the same ID. The leader later takes an old heartbeat response

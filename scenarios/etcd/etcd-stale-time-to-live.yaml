@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stale-time-to-live
 about: |
   A partitioned leader says that a lease is alive after its successor has revoked it. LeaseTimeToLive asks no quorum.

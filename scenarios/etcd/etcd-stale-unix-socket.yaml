@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stale-unix-socket
 about: |
   A member that also listens on a Unix socket crashes. The file of the socket stays, and etcd cannot bind it again.

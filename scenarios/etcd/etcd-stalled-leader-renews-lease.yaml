@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stalled-leader-renews-lease
 about: |
   The leader's disk stalls. A new leader revokes a lease, and the old one still renews it. etcd issue

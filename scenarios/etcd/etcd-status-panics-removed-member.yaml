@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-status-panics-removed-member
 about: |
   A member panics at a Status request after it has applied its own removal, because it no longer finds its ID. It keeps

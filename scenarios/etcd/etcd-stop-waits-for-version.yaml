@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stop-waits-for-version
 about: |
   A leader does not exit after SIGTERM while a follower is paused. It has asked that follower for its version, and

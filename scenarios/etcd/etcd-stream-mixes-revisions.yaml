@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stream-mixes-revisions
 about: |
   A negative revision asks for the newest one, as 0 does. But a RangeStream then reads each chunk at the revision that

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-stream-sorts-each-chunk
 about: |
   A RangeStream with a sort target but no sort order sorts each chunk by itself, and continues after the chunk's last

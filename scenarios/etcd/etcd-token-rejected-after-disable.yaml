@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-token-rejected-after-disable
 about: |
   A client disables authentication, and then reads with the token that it still has. Newer releases ignore the token.

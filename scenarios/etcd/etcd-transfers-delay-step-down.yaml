@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-transfers-delay-step-down
 about: |
   An isolated leader is asked again and again to hand over, to one follower and then the other. Each request restarts

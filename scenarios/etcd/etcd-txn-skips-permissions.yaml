@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-txn-skips-permissions
 about: |
   A user who may only write a key reads it through a transaction: with a range in a nested transaction, or with the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-unknown-alarm-action-panics
 about: |
   An Alarm request with an unknown action makes the member that got it panic. Applying it returns neither a response

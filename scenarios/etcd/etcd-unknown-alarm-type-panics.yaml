@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-unknown-alarm-type-panics
 about: |
   A request that activates an alarm of an unknown type makes each member panic that applies it.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-unknown-sort-target-panics
 about: |
   A Range request with an unknown sort target makes the member panic. Newer releases reject it.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-unstarted-learner-promoted
 about: |
   The leader lists a new learner, but has not passed it to Raft yet. It finds no progress for it, considers it caught

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-update-forgets-learner
 about: |
   After MemberUpdate, a learner is listed as a fourth voter. Raft still has three, so two of them elect a leader.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-verification-fails-after-crash
 about: |
   etcd does not write its WAL when only the commit index changes, so after a crash the database can be ahead of it. A

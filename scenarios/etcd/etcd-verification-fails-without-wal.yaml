@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-verification-fails-without-wal
 about: |
   An added member creates its database, and cannot reach its peers. With ETCD_VERIFY it then verifies its files, and

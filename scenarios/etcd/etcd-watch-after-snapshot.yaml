@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-watch-after-snapshot
 about: |
   A follower with watches is cut off until it needs a snapshot. Afterwards a watch gets events for a

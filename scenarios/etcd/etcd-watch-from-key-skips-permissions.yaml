@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-watch-from-key-skips-permissions
 about: |
   A user who may read one key watches all keys from that one on, and gets the events of the others. The member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-watch-from-now-gets-old-event
 about: |
   A watch without a start revision gets an event at the revision of its creation. The member reads that revision

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-watch-id-used-again
 about: |
   A client that reads slowly cancels a watch, and creates another with the same ID. Events that were waiting for the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-watch-leaks-goroutine
 about: |
   A client stops reading a watch stream, goes on creating and canceling watches, and leaves. The goroutine that receives

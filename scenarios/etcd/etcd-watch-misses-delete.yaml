@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-watch-misses-delete
 about: |
   A key is deleted at the revision at which the history is then compacted. A watch from that revision

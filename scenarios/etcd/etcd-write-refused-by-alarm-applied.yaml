@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: etcd-write-refused-by-alarm-applied
 about: |
   A put is refused during the NOSPACE alarm, which is then disarmed. The database stores the end of the alarm, but not

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-alarm
 about: |
   One fault while a full database raises the NOSPACE alarm, which is then disarmed.

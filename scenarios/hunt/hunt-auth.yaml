@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-auth
 about: |
   One fault while users and roles change, and authentication is enabled.

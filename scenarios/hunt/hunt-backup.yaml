@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-backup
 about: |
   One fault while a member sends a backup.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-blocked-apply
 about: |
   The state machine of a member is blocked for longer than all of etcd's timeouts, while Raft goes on. Each service gets

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-compaction
 about: |
   One fault within a compaction of the newest revision or an older one.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-corruption
 about: |
   A value in the database of a follower becomes corrupt. Despite one fault, the periodic check has to raise the CORRUPT

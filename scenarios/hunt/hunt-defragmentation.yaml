@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-defragmentation
 about: |
   One fault within the defragmentation of a member.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-downgrade-binaries
 about: |
   One fault while the members get the previous minor version from `--program old=PATH`, one after the other, and are

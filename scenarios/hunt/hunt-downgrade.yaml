@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-downgrade
 about: |
   One fault while a cluster validates, enables and cancels a downgrade.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-empty-database
 about: |
   All keys are deleted, and that revision is compacted. Members then hash, defragment and restart a database without

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-etcdctl-auth
 about: |
   etcdctl works over TLS with a password, and without one, which etcd rejects while authentication is on. Simple tokens

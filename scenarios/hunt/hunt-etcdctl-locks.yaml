@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-etcdctl-locks
 about: |
   Processes of etcdctl compete for a lock and in an election, and lose their sessions, while they and the members

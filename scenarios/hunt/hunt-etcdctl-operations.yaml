@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-etcdctl-operations
 about: |
   Operators inspect, defragment, back up and mirror a cluster with etcdctl over TLS, move its leader and mistype

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-etcdctl-watches
 about: |
   Watches of etcdctl resume on other members, again and again, while keys change and the history is compacted.

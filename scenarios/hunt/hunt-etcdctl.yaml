@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-etcdctl
 about: |
   The etcdctl beside etcd reads, writes, keeps leases alive and takes locks, with a learner among its endpoints, while

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-first-boot
 about: |
   One fault during the first start of a cluster.

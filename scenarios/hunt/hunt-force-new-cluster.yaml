@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-force-new-cluster
 about: |
   One fault after a member has been forced into a new cluster and has been elected. Another member then joins.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-gateway
 about: |
   Clients use keys, watches, leases and locks through two of etcd's TCP gateways, while these and the members crash,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-grpc-proxy-auth
 about: |
   etcdctl works with a password, through etcd's gRPC proxy and directly. Signed tokens expire, users and roles change,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-grpc-proxy-options
 about: |
   Two gRPC proxies serve TLS, with a namespace, leased keys or a resolver. etcdctl uses them for keys, watches, leases,

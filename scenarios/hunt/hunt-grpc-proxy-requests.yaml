@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-grpc-proxy-requests
 about: |
   Requests with random fields go through etcd's gRPC proxy, which translates each of them into a call of the client

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-grpc-proxy-watches
 about: |
   Clients watch the same keys from different revisions through etcd's gRPC proxy, which coalesces their watches, while

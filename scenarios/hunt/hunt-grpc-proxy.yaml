@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-grpc-proxy
 about: |
   Clients read, write, and use leases and locks through etcd's gRPC proxy, while the proxy and the members crash, pause

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-hash-check
 about: |
   A value in the database of a follower becomes corrupt. Despite one fault, the hash check after a compaction has to raise

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-invalid-flags
 about: |
   An operator restarts a member with one invalid setting after the other. Each time it has to exit with an error, without

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-lease-checkpoint
 about: |
   One fault while the leader writes a checkpoint of a lease, which it does every five minutes.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-lease
 about: |
   One fault while a lease with several keys is revoked or expires.

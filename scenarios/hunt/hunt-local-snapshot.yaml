@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-local-snapshot
 about: |
   One fault while a member takes a snapshot and trims its log.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-member-add
 about: |
   One fault while a learner is added and joins by snapshot.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-member-remove
 about: |
   One fault while a follower is removed.

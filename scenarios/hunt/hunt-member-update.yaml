@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-member-update
 about: |
   One fault while a member is given its peer URL again.

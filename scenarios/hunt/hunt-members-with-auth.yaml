@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-members-with-auth
 about: |
   With authentication and signed tokens, a learner is promoted and a member is removed. One fault hits either change.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-offline-tools
 about: |
   etcd's own tools work on the directory of a stopped member. One fault hits the tool's files, or the next start.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-requests-cluster
 about: |
   The requests of hunt-requests go to a leader, a follower, a learner and a member without a quorum. That member then

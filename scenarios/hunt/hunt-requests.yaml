@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-requests
 about: |
   One client calls every RPC of a single member, with each field absent or at an edge value, and sends right and wrong

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-restart
 about: |
   One fault while a member shuts down after SIGTERM, or while it starts again and replays its WAL.

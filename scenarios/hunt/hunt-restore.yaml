@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-restore
 about: |
   One fault during the first start from a restored backup.

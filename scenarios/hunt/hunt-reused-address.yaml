@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-reused-address
 about: |
   While a member is down, the address of one of its peers gets a new owner: a new member, or another cluster. The member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-snapshot-transfer
 about: |
   One fault while a follower that keeps serving its watchers receives and installs a snapshot.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-tokens
 about: |
   With authentication, each service gets calls from a client that has not logged in, and from clients whose tokens have

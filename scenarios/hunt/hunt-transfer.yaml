@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-transfer
 about: |
   One fault while the leadership is transferred, between members that use TLS.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-wal-repair
 about: |
   A power failure tears a large record of the WAL. One fault hits the member while it starts and repairs the file.

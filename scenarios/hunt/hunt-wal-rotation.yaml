@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-wal-rotation
 about: |
   One fault while a member fills its first WAL file of 64 MB and begins the next. A power failure may tear the last

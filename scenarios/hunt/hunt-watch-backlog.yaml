@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hunt-watch-backlog
 about: |
   Clients stop reading their watch streams until the member's queues are full. Then they create and cancel watches while

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-compaction
 about: |
   Compactions in small batches overlap each other, deletions, reads of old revisions, watches that catch up, and the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-conflicts
 about: |
   One goroutine after another is paused for just as long as conflicting requests need, and its caller may disconnect.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-defragmentation
 about: A member is defragmented concurrently with writes, reads, hashes and backups, and may then restart.
 members: 1

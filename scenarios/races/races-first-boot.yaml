@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-first-boot
 about: The members of a new cluster start for the first time while clients already call them.
 vary:

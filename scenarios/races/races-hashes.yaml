@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-hashes
 about: |
   Members compare their hashes at each start, periodically and after each compaction, while they compact at different

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-leaders
 about: The leader changes often, while clients write at one member and at once read at the others.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-learner
 about: A learner joins a single member and is promoted. Both restart, and then one is forced into a new cluster.
 members: [n1]

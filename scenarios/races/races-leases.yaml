@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-leases
 about: Leases are granted, renewed and revoked, and expire with their locks, while the leader changes.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-logins
 about: Users authenticate, and their roles and passwords change, while a follower installs a snapshot and restarts.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-membership
 about: Members join by snapshot, are promoted, updated and removed, and hand over the leadership.
 members: 3

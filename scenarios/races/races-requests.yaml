@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-requests
 about: |
   Requests overlap on one member, and some clients cancel theirs immediately. The member may crash, and apply the end

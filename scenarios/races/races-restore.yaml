@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-restore
 about: A backup is taken under load, all members are lost, and a new cluster starts from the backup.
 members: 3

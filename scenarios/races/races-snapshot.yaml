@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-snapshot
 about: |
   A follower that keeps serving installs two snapshots and restarts, while members are compacted and

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-stop
 about: |
   A member gets SIGTERM amid requests, streams, compactions and a defragmentation, and again while it starts.

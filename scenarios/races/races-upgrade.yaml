@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-upgrade
 about: |
   The members are stopped one after the other under load. In the case `new` they return with the binary

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: races-watches
 about: |
   Watches of one member are created, fall behind, catch up and are canceled, concurrently with large revisions,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-change-in-snapshot
 about: |
   A follower learns of membership changes only through a snapshot. It then restarts, leads, and sends a snapshot

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-corrupt-files
 about: |
   A follower restarts with a corrupt record in the middle of its WAL, or a learner with a corrupt snapshot. It may

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-forced-cluster
 about: |
   All members are lost except one, whose log has a snapshot, later membership changes and an uncommitted tail. It is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-idle-restart
 about: |
   An idle cluster has compacted its newest revision, which was a deletion, and has a lease that nobody renews. The leader

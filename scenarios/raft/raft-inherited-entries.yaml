@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-inherited-entries
 about: |
   A new leader inherits entries that are too large for one append, and is lost while it replicates them (figure 8 of the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-interrupted-apply
 about: |
   Members stall in their state machine while they apply an entry, commit their database meanwhile, and crash.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-interrupted-snapshot
 about: |
   A follower with a watcher needs a snapshot. It fails during or after the transfer, or the snapshot is lost.

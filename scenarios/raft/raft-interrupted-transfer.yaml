@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-interrupted-transfer
 about: |
   Leadership is handed to a member that is down, and then to one that never hears of it. The leader stops accepting

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-lease-checkpoint
 about: |
   The clocks jump beyond the five minutes after which a leader writes the remaining time of a lease to its log. The leader

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-paused-leader
 about: |
   The leader is paused until it has a successor, while clients renew a lease. A quiet period lets the lease run out.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-pending-change
 about: |
   A membership change is not committed yet when the leader is lost. Its successor is asked for further changes before it

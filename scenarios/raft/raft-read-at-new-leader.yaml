@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-read-at-new-leader
 about: |
   The leader commits a write and is lost before the followers know that. Its successor gets reads while its first entry

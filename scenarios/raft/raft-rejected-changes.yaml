@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-rejected-changes
 about: |
   Membership changes are rejected only after they have been committed. They must not change the quorum, neither at once

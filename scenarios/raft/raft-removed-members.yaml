@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-removed-members
 about: |
   A follower is removed without hearing of it, and returns. The leader then removes itself, and all restart.

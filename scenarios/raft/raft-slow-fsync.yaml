@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-slow-fsync
 about: |
   The followers have slow disks, and lose power together with or without the leader.

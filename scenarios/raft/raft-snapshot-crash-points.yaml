@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-snapshot-crash-points
 about: |
   A follower crashes at the first fsync after a snapshot has arrived, in the next attempt at the second, and so on. It has

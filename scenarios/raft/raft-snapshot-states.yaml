@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-snapshot-states
 about: |
   Each kind of state is set or unset, and reaches a follower or a new member only in the leader's snapshot. That member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-stale-tail
 about: |
   A deposed leader returns with uncommitted entries, and hears heartbeats before any append. After its log was

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-state-in-snapshot
 about: |
   Keys, leases, users and members change while a follower is away, so that it gets all of that in one snapshot. It

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-storm-elections
 about: |
   Elections in quick succession, by partitions and lost messages alone. No process starts again, so a run is cheap.

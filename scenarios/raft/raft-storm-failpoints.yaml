@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-storm-failpoints
 about: |
   Pauses and crashes inside etcd's functions for the log, snapshots and applying, among other faults.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-storm-membership
 about: |
   Membership changes in quick succession and two at once, while leaders change and members miss them.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-storm-state
 about: |
   Power failures and disk errors while entries span several sectors, keys are deleted, history is compacted and leases

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-storm-tls
 about: |
   Short faults that are aimed at the steps of Raft, and single lost messages, with TLS among the members and for etcdctl,

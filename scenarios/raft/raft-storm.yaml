@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-storm
 about: |
   Many short faults of all kinds, aimed at the steps of Raft, with fast elections and frequent snapshots.

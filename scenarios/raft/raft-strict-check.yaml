@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-strict-check
 about: |
   A voter is added but not started. With etcd's strict check, the cluster has to refuse each change after which its

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-torn-wal
 about: |
   All members lose power while they write entries of several sectors. Each has to cut a torn entry off its WAL.

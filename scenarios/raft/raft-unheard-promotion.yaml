@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-unheard-promotion
 about: |
   The leader is left with only a learner. Later the learner is promoted without hearing of it, and its vote is needed.

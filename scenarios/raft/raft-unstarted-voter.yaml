@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-unstarted-voter
 about: |
   A voter is added but not started, so every other member is needed. Leaders change, and the voter is removed again.

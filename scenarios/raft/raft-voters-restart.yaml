@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-voters-restart
 about: |
   The voters lose power just after one of them has voted, and return before the old leader.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-walk-membership
 about: |
   A quorum walk during which the membership changes, so that the absent members miss the changes.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-walk
 about: |
   A quorum walk with fast elections and frequent snapshots: only a bare quorum runs, and gives way to another.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: add-after-an-unnoticed-power-failure
 about: |
   A voter loses power, starts with an empty directory, and is refused. In a cluster of this size followers seldom ping each

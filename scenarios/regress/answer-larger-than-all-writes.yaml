@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: answer-larger-than-all-writes
 about: |
   A transaction reads a large value 16 times, over a connection with a narrow window. The limit for a call allowed for

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: answer-to-an-earlier-term-of-the-leader
 about: |
   Heartbeats of n1 wait on their way to n3, while n1 hands over and is elected again. n3 reaches the same term by

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: burst-of-renewals
 about: |
   A client sends 6,000 renewals on one stream without waiting for responses, as Go's client does after a pause. The

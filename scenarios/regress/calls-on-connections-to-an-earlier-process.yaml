@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: calls-on-connections-to-an-earlier-process
 about: |
   A follower loses power briefly. Each of its clients notices that only when its next write fails. These failures in a

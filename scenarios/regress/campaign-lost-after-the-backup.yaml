@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: campaign-lost-after-the-backup
 about: |
   A candidate loses its key after a backup was saved, and is told so. The restored cluster has the key again. The

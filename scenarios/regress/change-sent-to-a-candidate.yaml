@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: change-sent-to-a-candidate
 about: |
   A membership change reaches a member that then wins the election. The new leader may append it only after an entry of

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: clock-jumps-after-the-first-lease
 about: |
   The leader's clock jumps forward just after the first lease was granted. None of the jump may count against

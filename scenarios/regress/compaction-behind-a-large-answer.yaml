@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: compaction-behind-a-large-answer
 about: |
   A client with a small window needs seconds to receive a transaction that reads a large value 20 times. The member

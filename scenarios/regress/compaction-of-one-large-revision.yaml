@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: compaction-of-one-large-revision
 about: |
   One revision deletes hundreds of keys, and a compaction removes one of them in each step. It stays

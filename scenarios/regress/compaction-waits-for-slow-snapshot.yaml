@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: compaction-waits-for-slow-snapshot
 about: |
   A member keeps compacted records while it writes a snapshot that has them. On a slow disk that is no stalled

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: copy-of-a-foreign-directory
 about: |
   A member starts with the data directory of another cluster, and another one with a copy of that

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: copy-of-a-later-member
 about: |
   A new member starts with a copy of the directory of a member that was itself added later. It would be

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: crowd-of-large-transactions
 about: |
   Many transactions at once read a value 127 times and write a key. Their responses are too large for one turn, and each

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: disk-full-copy-on-write
 about: |
   The disk of a member is full, and its file system copies on write, as btrfs and ZFS do: overwriting allocated

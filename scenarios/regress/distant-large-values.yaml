@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: distant-large-values
 about: |
   A distant client puts and gets 2 MB a second. With the first windows of HTTP/2, its link would carry an eighth of that.

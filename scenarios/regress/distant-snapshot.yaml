@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: distant-snapshot
 about: |
   A distant follower needs a snapshot of 12 MB. In pieces of at most 1 MiB, one in each round trip, that takes over 5 s.

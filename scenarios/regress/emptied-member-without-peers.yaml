@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: emptied-member-without-peers
 about: |
   n2 restarts with an empty directory and its first --initial-cluster, which names only n2 and the removed n1. No

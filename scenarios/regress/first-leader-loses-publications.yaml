@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: first-leader-loses-publications
 about: |
   The first leader of a new cluster fails before it has committed the entries by which the others publish their client

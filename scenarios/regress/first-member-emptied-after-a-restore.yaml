@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: first-member-emptied-after-a-restore
 about: |
   The only initial member ran from a restored backup, and a random step started it with an empty directory, although

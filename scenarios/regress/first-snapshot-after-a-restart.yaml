@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: first-snapshot-after-a-restart
 about: |
   Members restart without a snapshot and then take two. Each keeps its whole log until the second,

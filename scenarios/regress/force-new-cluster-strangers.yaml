@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: force-new-cluster-strangers
 about: |
   A new cluster is forced from a member that was down, although the other members still run: an easy

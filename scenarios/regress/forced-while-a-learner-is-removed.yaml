@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: forced-while-a-learner-is-removed
 about: |
   The only voter has written the removal of its learner, but not that it is committed. With --force-new-cluster it

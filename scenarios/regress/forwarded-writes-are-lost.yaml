@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: forwarded-writes-are-lost
 about: |
   A fifth of a follower's messages to the leader are lost. It has to retransmit the writes that it has forwarded, and the

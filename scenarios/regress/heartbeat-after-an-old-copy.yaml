@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: heartbeat-after-an-old-copy
 about: |
   n3 starts with an old copy of its disk. The copy has entries that the present leader has replaced since. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: initial-check-after-interrupted-compaction
 about: |
   A member restarts during a long compaction. Its initial corruption check waits for that compaction, which must not

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: initial-check-with-a-paused-peer
 about: |
   Two members restart, and the third is paused before it responds to their initial corruption checks. The two are a

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: initial-comparison-loses-an-answer
 about: |
   All members restart while their links lose messages, and compare their keys before they serve clients. A member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: join-past-silent-members
 about: |
   The quorum needs a joining voter, and the first two members that it asks for the member list are unreachable. It must

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: keep-alive-answers-in-order
 about: |
   Clients renew several leases on one stream, through followers whose links to the leader reorder messages.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: keys-of-a-lease-during-a-deletion
 about: |
   A member deletes a range in several turns, and another one has already acknowledged the deletion. The first must not

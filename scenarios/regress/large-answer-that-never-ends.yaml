@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-answer-that-never-ends
 about: |
   A client gives up while it receives a transaction that reads a large value 20 times. The journal has no response

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-put-at-a-stopping-member
 about: |
   The last bytes of a put arrive just after the member was told to stop. The put exceeds the quota and has no user, so

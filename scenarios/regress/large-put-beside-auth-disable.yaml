@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-put-beside-auth-disable
 about: |
   A put that exceeds the quota arrives without a user, just after a request that disables authentication. The member

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-request-after-a-revision-bump
 about: |
   The response checker collapses the revisions that a restore has skipped. This transaction is too large only with

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-revision-on-a-quiet-member
 about: |
   One request deletes large values on a member without other work. A watch must get them as fast as its client reads,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: large-values-across-sites
 about: |
   A watch needs seconds for a history of large values, because a connection carries little in a long round trip.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: late-answer-to-an-earlier-start
 about: |
   The leader asks a paused member for its hash, restarts, and asks again at another revision. The member

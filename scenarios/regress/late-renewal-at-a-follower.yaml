@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: late-renewal-at-a-follower
 about: |
   A follower forwards the renewal of a lease that has expired, but whose end is not committed yet. The leader

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: leader-of-two-removes-itself
 about: |
   The leader of a cluster of two removes itself. The other member has the entry, but the message that it is

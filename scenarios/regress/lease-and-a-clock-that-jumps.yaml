@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-and-a-clock-that-jumps
 about: |
   The clock of every member runs fast, and jumps forward while clients hold leases, as after the pause of

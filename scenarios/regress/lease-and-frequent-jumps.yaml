@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-and-frequent-jumps
 about: |
   The clock of the leader jumps forward several times while a client holds a lease, as on a virtual

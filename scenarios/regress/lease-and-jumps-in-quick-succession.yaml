@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-and-jumps-in-quick-succession
 about: |
   The clock of the leader jumps forward six times within a tenth of a second. The leader must not take that for a slow

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-granted-again-before-its-checkpoint
 about: |
   A client revokes a lease and grants a new one with the same ID. Both entries are still on their way to the

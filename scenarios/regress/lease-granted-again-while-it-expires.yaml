@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-granted-again-while-it-expires
 about: |
   A client revokes a lease and grants a new one with the same ID. Both entries are still on their way to the

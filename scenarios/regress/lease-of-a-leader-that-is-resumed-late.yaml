@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-of-a-leader-that-is-resumed-late
 about: |
   With some seeds the recovery phase first heals n2 and n3. n2 then ends, and the paused leader is resumed only seconds

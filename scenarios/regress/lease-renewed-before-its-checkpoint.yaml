@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-renewed-before-its-checkpoint
 about: |
   The renewal of a lease waits for the entry that resets its first checkpoint. That entry is still on its way to

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: leases-end-on-a-slow-leader
 about: |
   The leader's process runs for only 20 ms at a time, with pauses of 400 ms, and is busy with locks then. It

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: link-becomes-longer
 about: |
   The round trip between the members rises by 160 ms while 1 MB/s is written. The leader must not take that for a queue

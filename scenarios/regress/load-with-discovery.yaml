@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: load-with-discovery
 about: |
   The discovery service and the first client of `load` had the same address, so that the simulator

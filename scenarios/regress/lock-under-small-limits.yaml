@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lock-under-small-limits
 about: |
   A lock makes a transaction with two operations in each branch, and with a lease even if its request has none. Members

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lock-with-a-negative-lease
 about: |
   The key of a lock ends with the ID of its lease. If a client has chosen a negative ID, etcd writes it with a sign.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: log-corrupted-while-booting
 about: |
   Bytes of a member's log become corrupt while the member reads it at its start. The member cuts its log there

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: must-longer-than-five-seconds
 about: A disk stalls for 6 s, and writes may take 10 s. The clients must not give up after their usual 5 s.
 members: [n1]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: narrow-link-catch-up
 about: |
   A follower is 400 KiB behind, 40 KiB/s are written, and its link carries 200 KiB/s: 2.5 s would do. The leader must not

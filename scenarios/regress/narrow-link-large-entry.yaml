@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: narrow-link-large-entry
 about: |
   A single entry takes three election timeouts on the link to a follower. Both sides have to wait for it, although no

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: narrow-link-snapshot
 about: |
   The leader takes several snapshots while it sends one over a narrow link. It has to keep the entries after that one;

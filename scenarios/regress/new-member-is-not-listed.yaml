@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: new-member-is-not-listed
 about: |
   A new member starts when its cluster has no quorum. The cluster is then restored from a backup that is older than the

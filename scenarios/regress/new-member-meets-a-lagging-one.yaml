@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: new-member-meets-a-lagging-one
 about: |
   In a forced or restored cluster, a new member dialled a follower that had not yet applied its addition. The follower

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: new-member-with-outdated-settings
 about: |
   A member is added and never started. Another one is removed, so the settings that `member add` has printed no

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: observer-after-a-restore
 about: |
   An observer of an election gets nothing, because the restored cluster lacks the key of the leader. The checker must

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: old-copy-after-a-forced-cluster
 about: |
   A member was added again to a forced cluster, and a random step started it with a copy from the old cluster. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: old-copy-repeats-a-boot-number
 about: |
   A member starts on an old copy of its directory, and so has the boot number of an earlier start. Its peer has

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: old-member-at-the-address-of-a-new-one
 about: |
   A restored cluster adds n1 and n2 again, but n1 starts with its old data. n2 gets the old cluster's member list from

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: only-request-outlasts-the-run
 about: |
   The only request of the client is the life of a lease. Its writes are acknowledged, but it has not ended when the

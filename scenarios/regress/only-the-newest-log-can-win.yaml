@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: only-the-newest-log-can-win
 about: |
   Three of five members run again after a crash. Only n1 can win an election, because its log has an entry

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: outdated-settings-with-ipv6
 about: |
   A new member refuses its outdated settings, and its error lists the members. The testbed cut their IPv6 URLs at

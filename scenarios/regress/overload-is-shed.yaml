@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: overload-is-shed
 about: |
   Clients write twice as much as the leader's links carry. Members have to reject the excess at once; otherwise every

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: quorum-needs-a-member-with-outdated-settings
 about: |
   A new member starts with a list of members that a removal has outdated, and keeps asking silent peers before it gives

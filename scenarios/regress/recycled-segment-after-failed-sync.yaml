@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: recycled-segment-after-failed-sync
 about: |
   The fsync of the WAL directory fails after an old segment was renamed to be the spare. A power failure may bring its

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: refused-revocations-of-an-expired-lease
 about: |
   A user without any permission keeps asking to revoke a lease, so the leader's log always ends with such a request.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removal-known-to-a-cut-off-voter
 about: |
   Only the leader knows that a removal is committed, and has told the removed member, which has ended. The other voters

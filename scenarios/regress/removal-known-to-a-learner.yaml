@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removal-known-to-a-learner
 about: |
   The leader of a cluster of two voters and a learner removes itself. Only the learner learns that this is

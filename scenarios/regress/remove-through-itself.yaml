@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: remove-through-itself
 about: |
   A follower is asked to remove itself. It learns of the commit from the leader, which then closes its links

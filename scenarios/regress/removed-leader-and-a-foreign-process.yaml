@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removed-leader-and-a-foreign-process
 about: |
   The leader removes itself, and the others do not learn that this is committed. Its log is the longest, so only it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removed-learner-of-a-forced-cluster
 about: |
   A learner of a forced cluster was removed while it was cut off. It then ignored the refusals of the leader forever:

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removed-learner-with-paused-pings
 about: |
   In a large cluster, a learner pings only the leader often. n7 hears neither of a new leader nor of its own removal, and

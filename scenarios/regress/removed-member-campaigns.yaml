@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removed-member-campaigns
 about: |
   Two of four members are removed while a third one is down. One of the removed members runs on until the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removed-member-serves-no-reads
 about: |
   A member has applied its own removal. It serves no client any more, and only waits until the other one knows

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: renewal-behind-unapplied-entries
 about: |
   The leader is still deleting keys when a follower has already applied a grant and a revocation behind them. Renewals

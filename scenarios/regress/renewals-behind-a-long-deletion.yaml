@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: renewals-behind-a-long-deletion
 about: |
   The members need several seconds for a deletion, and the end of a lease waits behind it. Clients that renew other

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: replaced-leader-renews-no-lease
 about: |
   The leader hands over to another member, and receives nothing any more. A lease is revoked through the new

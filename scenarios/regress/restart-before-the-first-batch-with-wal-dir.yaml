@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restart-before-the-first-batch-with-wal-dir
 about: |
   A member whose WAL is outside of its data directory restarts while its newest segment has only one batch. The boot

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restarts-from-an-old-copy
 about: |
   A member starts with an older copy of its directory and is refused. Each start has a higher boot

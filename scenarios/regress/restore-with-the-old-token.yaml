@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restore-with-the-old-token
 about: |
   A backup is restored with the URLs and the token of the lost cluster, so the members and the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restored-cluster-grows
 about: |
   Two members are restored from a backup of three, with the old addresses and the default token, so they have

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restored-cluster-lacks-a-member
 about: |
   A cluster had shrunk to one member when it was backed up. It is restored as three, with the old

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: rot-in-the-first-entry
 about: |
   The first entry of a cluster of one is corrupt, so all entries are lost, and there is no data from which a new

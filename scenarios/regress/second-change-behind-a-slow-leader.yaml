@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: second-change-behind-a-slow-leader
 about: |
   A follower has acknowledged a membership change that a slow leader applies a second later. As in etcd, the leader

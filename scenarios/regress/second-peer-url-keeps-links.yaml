@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: second-peer-url-keeps-links
 about: |
   The leader gains and loses a second peer URL while clients write through its followers. Members once dropped their

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: segment-lost-after-false-syncs
 about: |
   A member's disk acknowledges fsyncs without persisting data. After a power failure, old segments of the log are

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: segment-name-after-failed-sync
 about: |
   The fsync of the WAL directory fails when a new segment gets its name, and the member exits. That name may never become

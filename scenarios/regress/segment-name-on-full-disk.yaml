@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: segment-name-on-full-disk
 about: |
   The fsync of a new segment's name fails, and at the next start there is no space for the copy that renews the name.

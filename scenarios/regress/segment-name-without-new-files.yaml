@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: segment-name-without-new-files
 about: |
   The fsync of a new segment's name fails, and at the next start the disk is too full to create a file. After a power

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: signed-login-beside-auth-disable
 about: |
   While a member checks the passwords of logins, authentication is disabled and the user is then

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: slow-commits-are-not-shed
 about: |
   A commit takes more than half of the clients' timeout, but the cluster keeps up. Once the window has grown,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-asked-early
 about: |
   The leader's disk is slower than the network, so a follower asks for the first piece of a snapshot before the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-corrupt
 about: |
   A follower needs compacted entries, but the leader's disk returns old data for all new snapshots. The leader takes

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-for-a-stalled-disk
 about: |
   A follower whose disk stalled asked for no pieces of a snapshot, and gave the transfer up after ten election timeouts

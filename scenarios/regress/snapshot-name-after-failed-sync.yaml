@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-name-after-failed-sync
 about: |
   The fsyncs of the snapshot directory fail for a while, and the files whose names were not synced cannot be removed.

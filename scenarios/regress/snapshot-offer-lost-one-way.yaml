@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-offer-lost-one-way
 about: |
   The host name of a follower leads to an address where nothing listens, so the leader can only respond on the link

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-offer-lost
 about: |
   All members are paused while a follower with a stalled disk needs entries that the leader has compacted. Then all

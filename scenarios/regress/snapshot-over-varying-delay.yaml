@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-over-varying-delay
 about: |
   A follower needs a snapshot of 1.6 MB over a wide link whose delay varies. Late responses must not be taken for a

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-overtaken-by-the-log
 about: |
   A follower has received a part of a snapshot when the leader crashes. The next leader still has the entries, so the

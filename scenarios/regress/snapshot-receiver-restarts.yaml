@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-receiver-restarts
 about: |
   A follower crashes while it receives a snapshot on the link that it has dialled, before the leader's own link was up. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: snapshot-under-jitter
 about: |
   The leader crashes, and no write passes until the other follower has received a snapshot of 4 MB over a wide link with

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: spare-outlives-its-process
 about: |
   The fsync of the WAL directory fails after an old segment was renamed to be the spare, and the spare cannot be

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: split-brain-loses-no-write-of-the-recovery
 about: |
   An added member founds a cluster of its own, which lacks one write. After the timeline, Quorate writes to the old

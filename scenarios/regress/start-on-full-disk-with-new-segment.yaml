@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: start-on-full-disk-with-new-segment
 about: |
   The disk is full, and the last WAL segment has only its first batch. There is no space for a copy that renews its name.

@@ -1,11 +1,10 @@
-version: 1
+version: 2
 scenario: streams-after-a-long-cut
 about: |
   After a long partition, the connections of clients stay silent until TCP retransmits. Renewals, locks and watches
   are late then without any fault of the server.
 members: [n1, n2, n3]
 leader: n1
-machines: {tcp-backoff: true}
 timeline:
   - {at: 1s, ctl: lease grant 5, as: g}
   - {at: 2s, ctl: "lease keep-alive ${g.lease}", via: n3}

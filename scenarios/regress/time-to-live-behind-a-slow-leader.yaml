@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: time-to-live-behind-a-slow-leader
 about: |
   A follower forwards LeaseTimeToLive to the leader, which responds when it has applied all committed entries. The call

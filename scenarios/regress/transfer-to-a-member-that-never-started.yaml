@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: transfer-to-a-member-that-never-started
 about: |
   The leader tries for an election timeout to hand over to a member that does not run. As in etcd, it drops

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: two-last-voters-removed
 about: |
   Two removals both pass their checks while the cluster has two voters, because the second one waits behind a transfer

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: voter-lacks-corrupt-entries
 about: |
   While the leader is off, a follower finds a corrupt entry and cuts its log. It does not vote until it has the entry

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: watches-refused-by-a-learner
 about: |
   A learner refuses each watch and resets its stream, and the client tries again. After 8,192 resets the client took

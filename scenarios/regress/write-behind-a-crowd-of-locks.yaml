@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: write-behind-a-crowd-of-locks
 about: |
   Each Lock is a transaction, for which this member needs several slow turns. A put that waits behind 20 of them is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: write-behind-a-crowd-of-puts
 about: |
   A slow follower applies one entry in a turn. A put that waits there behind 300 others is late, but the cluster has

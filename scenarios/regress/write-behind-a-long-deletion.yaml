@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: write-behind-a-long-deletion
 about: |
   Members that delete one key in a turn need many turns for a large range. The writes behind that deletion are late

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: write-behind-answered-transactions
 about: |
   A fast member has served 60 transactions, for each of which a slow follower needs several turns. A put at that

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: write-behind-revoked-leases
 about: |
   A slow follower deletes one key of a revoked lease in a turn. A put that waits there behind 600 such keys is late, but

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: writes-behind-a-slow-deletion
 about: |
   A slow CPU makes the leader need several seconds for a deletion. The writes that wait behind it are late, but the

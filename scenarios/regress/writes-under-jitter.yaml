@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: writes-under-jitter
 about: |
   The delay on the leader's links varies, but they are wide. The leader must not take late acknowledgements for a narrow

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-corruption-check-asks-other-cluster
 about: Stop all old members before a restore.
 members: [n1, n2, n3]

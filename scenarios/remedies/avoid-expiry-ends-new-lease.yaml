@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-expiry-ends-new-lease
 about: Never use the ID of a lease again.
 members: [n1, n2, n3]

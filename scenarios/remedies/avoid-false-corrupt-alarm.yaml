@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-false-corrupt-alarm
 about: Keep one key that is never deleted.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-forced-cluster-drops-entry
 about: Restore a backup of the survivor instead of forcing it.
 members: [n1, n2]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-join-waits-for-version
 about: Add and start one member at a time.
 members: [n1, n2, n3]

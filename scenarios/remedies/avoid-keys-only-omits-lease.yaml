@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-keys-only-omits-lease
 about: Read without keys_only if you need the lease.
 members: [n1]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-last-voter-removed
 about: Leave --strict-reconfig-check on.
 members: [n1]

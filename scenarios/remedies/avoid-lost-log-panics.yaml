@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-lost-log-panics
 about: Remove a member that has lost its data, and add an empty one.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-negative-watch-drops-events
 about: Watch from revision 0 instead of -1.
 members: [n1]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-no-leader-with-quorum
 about: Set --pre-vote=true.
 members: {n1: , n2: , n3: {flags: {election-timeout: 400, heartbeat-interval: 40}}}

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-old-password-works
 about: Wait a second before you rely on a changed password.
 members: [n1]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-paused-leader-renews-lease
 about: Kill a frozen leader instead of resuming it, once the others have elected a new one.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-progress-before-events
 about: Request progress only after a watch has caught up.
 members: [n1]

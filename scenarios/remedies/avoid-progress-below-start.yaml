@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-progress-below-start
 about: Do not watch from a revision that the member has not reached.
 members: [n1]

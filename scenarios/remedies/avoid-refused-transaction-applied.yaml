@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-refused-transaction-applied
 about: Read old revisions outside of transactions that write.
 members: [n1, n2, n3]

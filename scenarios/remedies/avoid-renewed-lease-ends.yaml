@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-renewed-lease-ends
 about: Once the others have replaced a leader whose disk stalls, kill it before the disk recovers.
 members: [n1, n2, n3]

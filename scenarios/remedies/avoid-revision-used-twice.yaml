@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-revision-used-twice
 about: Compact below the newest revision.
 members: [n1]

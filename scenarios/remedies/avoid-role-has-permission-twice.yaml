@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-role-has-permission-twice
 about: Revoke a permission before you grant it again.
 members: [n1]

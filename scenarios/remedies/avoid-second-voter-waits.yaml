@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-second-voter-waits
 about: Add the member with --learner, and promote it when it runs.
 members: [n1]

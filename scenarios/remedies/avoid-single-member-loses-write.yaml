@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-single-member-loses-write
 about: Run three members.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-stale-read
 about: Read in a transaction that also writes, so that it goes through the log.
 members: [n1, n2, n3]

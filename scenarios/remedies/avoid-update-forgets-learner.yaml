@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-update-forgets-learner
 about: Remove a learner and add it again instead of updating it.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-watch-id-used-again
 about: Never use the ID of a watch again on its stream.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: avoid-watch-misses-delete
 about: Compact only below the revisions from which clients still watch.
 members: [n1]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: store-sweep-catch-up
 about: |
   A member misses so many writes that it needs a snapshot, in which its keys are overwritten or deleted. At each file

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: store-sweep-snapshot
 about: |
   A member gets so many writes that it takes a snapshot. At each of its file operations it crashes, loses power, or is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: store-sweep-start
 about: |
   A member starts after a power failure, takes part in the election of a bare quorum, and catches up from the leader's

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-compare-and-swap
 about: |
   Clients compete with compare-and-swap under random partitions and crashes. It runs on etcd, and on any store whose

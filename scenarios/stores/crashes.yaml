@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-crashes
 about: |
   Random crashes and power failures, also of all members at once. Beside two registers, clients write many keys once,

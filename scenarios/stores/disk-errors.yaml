@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-disk-errors
 about: |
   Random writes, fsyncs, reads and renames fail with an I/O error, among crashes and power failures. A member may exit

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-leader-isolated
 about: |
   The leader is cut off from its peers, while its clients still reach it. Does it serve stale reads after the others

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-leader-transfer
 about: |
   Leadership is transferred to each member under load, and then to one that is cut off. Does a former leader serve stale

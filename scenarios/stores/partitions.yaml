@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-partitions
 about: |
   Random network partitions and pauses, while clients read and write one key. It finds stale reads at a deposed

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-slow-machines
 about: |
   Random slow or stalled disks, lossy links and clock skew. It finds leases and timeouts that safety depends on. It

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-upgrade
 about: |
   A rolling upgrade under load to the version of `--program new=PATH`, the leader last. Then all members lose power, so

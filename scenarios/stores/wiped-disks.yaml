@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-wiped-disks
 about: |
   Random members lose their disks and restart with empty ones, among other crashes. Each has to catch up by itself, and

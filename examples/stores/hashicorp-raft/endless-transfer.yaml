@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hashicorp-endless-transfer
 about: |
   The leader of hashicorp/raft tries twice to hand over to a member that is down, and loses its quorum meanwhile. When

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: nomad-unsynced-node-id
 about: |
   A new Nomad server cannot start after a power failure, because it has fsynced its Raft log but not its node ID. Run it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-drills
 about: |
   One member after the other gets a fault, while an operator changes the idle cluster. A second fault may interrupt the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-store-storm
 about: |
   Faults aimed at elections, at returning members and at their file operations, and disk errors. Membership changes,

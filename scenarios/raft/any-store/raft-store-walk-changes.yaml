@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-store-walk-changes
 about: |
   A quorum walk with the store's own timeouts, during which members are added, removed and wiped, and leaders hand

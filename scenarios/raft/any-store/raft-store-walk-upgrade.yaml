@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-store-walk-upgrade
 about: |
   A quorum walk during which one member after the other gets the version of `--program new=PATH`. Each version has to

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-store-walk
 about: |
   A quorum walk with the store's own timeouts. The member that links two quorums has often just caught up, and crashes

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-swarm
 about: |
   Each seed picks a few of all faults, membership changes, workloads and flags, and the size of the

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-long-lag
 about: |
   A member falls hundreds or thousands of entries behind, beyond the 5,000 that etcd keeps after a snapshot, or more

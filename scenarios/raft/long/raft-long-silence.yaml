@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-long-silence
 about: |
   A member is silent for so long that TCP backs off, with etcd's default timeouts. Meanwhile a client writes once, and a

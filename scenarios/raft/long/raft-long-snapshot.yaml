@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-long-snapshot
 about: |
   A follower gets megabytes and over 15,000 versions of keys in a snapshot, while a client watches them there. The

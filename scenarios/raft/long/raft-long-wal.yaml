@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-long-wal
 about: |
   The WAL rolls over with rare or frequent snapshots, and the member has the 30 s after which it purges segments. It

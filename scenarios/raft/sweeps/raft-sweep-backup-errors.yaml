@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-backup-errors
 about: |
   Each file operation of `etcdctl snapshot save` fails in turn, once or for the rest of the command. etcdctl may report the

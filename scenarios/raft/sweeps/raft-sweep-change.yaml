@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-change
 about: |
   A membership change or a leadership transfer takes a few round trips, which are long here. At each of them, requests

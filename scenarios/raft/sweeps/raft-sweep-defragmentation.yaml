@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-defragmentation
 about: |
   A follower defragments its database. At each of its file operations it crashes, loses power, or is paused during an

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-disk-error
 about: |
   A write, an fsync or a rename fails at each step in which a follower receives, records or installs the leader's

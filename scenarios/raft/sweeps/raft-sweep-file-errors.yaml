@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-file-errors
 about: |
   Each file operation fails in turn while the only member defragments, takes a snapshot or sends a backup; in

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-receiver
 about: |
   A follower installs the leader's snapshot. At each of its file operations it crashes, loses power, or is paused during

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-rollover
 about: |
   The leader fills its first WAL segment and begins the next. At each of its file operations it crashes, loses

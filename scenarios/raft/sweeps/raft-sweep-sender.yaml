@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-sender
 about: |
   The leader sends a snapshot. That changes no file, so the points are functions. At each, the leader crashes, loses

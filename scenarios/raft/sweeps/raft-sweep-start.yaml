@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-start
 about: |
   A follower starts after a power failure, and catches up from the leader's log. At each of its file operations it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: raft-sweep-transfer-errors
 about: |
   Each file operation fails in turn while the leader sends a snapshot, or a follower receives and installs it. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-contended-failover
 about: |
   Clients compete for two keys while members are cut off, paused and slowed down. Requests then time out, pile up and

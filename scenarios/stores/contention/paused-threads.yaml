@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-contended-paused-threads
 about: |
   Clients compete for two keys, while goroutines of a server in Go pause at functions and locks. That widens races which

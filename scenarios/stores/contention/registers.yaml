@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-contended-registers
 about: |
   Eight clients write and read the same keys at one member, without pauses or faults. It finds races in batches, caches

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-contended-swaps
 about: |
   Eight clients compete with compare-and-swap, without pauses or faults. It finds races between requests in one server,

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-change-in-snapshot
 about: |
   A member misses the removal of a voter and many writes, so it may learn of both only from a snapshot. It restarts,

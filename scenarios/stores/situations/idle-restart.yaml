@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-idle-restart
 about: |
   A cluster without load acknowledges one write, and all members crash. No later write commits that entry again, so the

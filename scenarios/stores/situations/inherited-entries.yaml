@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-inherited-entries
 about: |
   A leader replicates entries but hears no acknowledgement. On slow links, each successor is then cut off as soon as it

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-interrupted-snapshot
 about: |
   A member misses 200 writes, so a store that compacts its log early has to send it a snapshot. It loses power up to

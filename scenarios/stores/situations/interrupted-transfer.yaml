@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-interrupted-transfer
 about: |
   Leadership is handed to a member that is down, and then to one that hears nothing. A leader stops accepting writes for

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-paused-leader
 about: |
   The leader is paused until it has a successor. It is cut off when it resumes, with reads and writes waiting. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-pending-change
 about: |
   The leader is asked to remove a member while it hears no acknowledgement, and is then cut off. Its successor is asked

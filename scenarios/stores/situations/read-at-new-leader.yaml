@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-read-at-new-leader
 about: |
   The leader acknowledges writes and crashes before the followers learn that these are committed. Its successor gets

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-removed-members
 about: |
   A member is removed without hearing of it, and returns. Then the leader removes itself, and all lose power. The

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-slow-fsync
 about: |
   The followers have slow disks and lose power, and the leader is cut off. The followers must have every write that they

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-stale-tail
 about: |
   A deposed leader returns with uncommitted entries. Its successor is cut off at about that time, so the quorum needs

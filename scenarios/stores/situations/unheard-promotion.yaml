@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-unheard-promotion
 about: |
   A learner is promoted while it is cut off. The leader crashes as the learner returns, so the quorum needs the vote of

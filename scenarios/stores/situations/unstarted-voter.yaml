@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-unstarted-voter
 about: |
   A voter is added but not started, so every other member may be needed. The leader restarts, and the voter is removed

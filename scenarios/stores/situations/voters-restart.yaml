@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-voters-restart
 about: |
   While the leader is cut off, the others elect a successor on slow links. Its voters lose power just after that, and

@@ -10,6 +10,7 @@
 #include "campaign/campaign.h"
 #include "campaign/ci_reports.h"
 #include "campaign/merged_junit.h"
+#include "output/output.h"
 #include "resultdb/added_flags.h"
 #include "resultdb/rules.h"
 #include "resultdb/shard.h"
@@ -52,14 +53,24 @@ static int write_junit(const struct merge *m, struct resultdb *store, int code,
     return ci_reports_write(&m->reports, &suites, NULL, cmd_messages());
 }
 
+static void tell_exit(const struct merge *m, int code, struct text_list servers, struct mem *mem)
+{
+    struct buf line = {.mem = mem};
+    buf_printf(&line, "exit %d (all shards together)", code);
+    output_end_with_servers(servers, &line);
+    cmd_show(m->json ? stderr : stdout, &line);
+}
+
 /* Prints which shards are missing or have failed, and returns the exit code. */
 static int tell_shards(const struct merge *m, struct resultdb *store, struct mem *mem)
 {
+    struct text_list servers = {0};
     struct resultdb_shard *shards = NULL;
     size_t count = 0;
     struct buf out;
     buf_init(&out, mem);
-    if (resultdb_shards_merged(store, mem, &shards, &count) != 0) {
+    if (resultdb_shards_merged(store, mem, &shards, &count) != 0 ||
+        resultdb_shards_servers(store, mem, &servers) != 0) {
         cmd_say(stderr, "quorate: %s: %s\n", m->into, resultdb_error(store));
         return EXIT_INVALID;
     }
@@ -68,10 +79,15 @@ static int tell_shards(const struct merge *m, struct resultdb *store, struct mem
     int code = campaign_check_shards(store, shards, count, &out);
     cmd_show(m->json ? stderr : stdout, &out);
     code = code == EXIT_PASS && m->unrecorded ? EXIT_UNDECIDED : code;
-    if (m->reports.junit != NULL && write_junit(m, store, code, &out) != 0) {
-        return m->verdict && code != EXIT_PASS ? code : EXIT_INVALID;
+    const int err = m->reports.junit != NULL ? write_junit(m, store, code, &out) : 0;
+    code = m->verdict ? code : EXIT_PASS;
+    if (err != 0) {
+        code = code != EXIT_PASS ? code : EXIT_INVALID;
     }
-    return m->verdict ? code : EXIT_PASS;
+    if (m->verdict) {
+        tell_exit(m, code, servers, mem);
+    }
+    return code;
 }
 
 /* Prints how each rule has fared in the runs of the file. */

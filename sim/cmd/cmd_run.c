@@ -434,11 +434,18 @@ static void tell_cases(struct running *c, int worst)
         verdict++;
     }
     output_answer(c->s, c->failed > 0, &c->outcomes);
-    cmd_say(stdout, "\n%s", buf_cstr(&c->outcomes));
-    cmd_say(stdout, "%llu cases: %llu passed, %llu failed\n%sverdict: %s\n",
-            (unsigned long long)c->cases, (unsigned long long)(c->cases - c->failed),
-            (unsigned long long)c->failed, buf_cstr(&c->failures),
-            verdict < VERDICT_COUNT ? verdict_name(verdict) : "invalid");
+    struct buf out = {.mem = c->mem};
+    struct text_list servers = {0};
+    for (size_t i = 0; i < c->platforms.count; i++) {
+        output_add_server(&servers, output_server(c->platforms.targets[i]), c->mem);
+    }
+    buf_printf(&out, "\n%s", buf_cstr(&c->outcomes));
+    buf_printf(&out, "%llu cases: %llu passed, %llu failed\n%sverdict: %s",
+               (unsigned long long)c->cases, (unsigned long long)(c->cases - c->failed),
+               (unsigned long long)c->failed, buf_cstr(&c->failures),
+               verdict < VERDICT_COUNT ? verdict_name(verdict) : "invalid");
+    output_end_with_servers(servers, &out);
+    cmd_say(stdout, "%s", buf_cstr(&out));
 }
 
 /* Returns the exit code of the worse verdict. */

@@ -18,6 +18,26 @@ const char *output_server(const struct target *target)
     return target != NULL ? target->title : "built-in quorated " QUORATE_VERSION;
 }
 
+void output_verdict_line(enum verdict verdict, const struct target *target, struct buf *out)
+{
+    buf_printf(out, "verdict: %s on %s\n", verdict_name(verdict), output_server(target));
+}
+
+void output_add_server(struct text_list *servers, const char *server, struct mem *mem)
+{
+    if (!text_is_among(server, servers->items, servers->count)) {
+        text_list_add(servers, text_copy(mem, server), mem);
+    }
+}
+
+void output_end_with_servers(struct text_list servers, struct buf *out)
+{
+    for (size_t i = 0; i < servers.count; i++) {
+        buf_printf(out, "%s%s", i == 0 ? " on " : " and ", servers.items[i]);
+    }
+    buf_add_u8(out, '\n');
+}
+
 const char *output_version(const struct target *target)
 {
     return target != NULL ? target->version : "quorated " QUORATE_VERSION;

@@ -604,7 +604,7 @@ static void print_concise(struct printing *t, const struct print_options *option
     buf_add_str(&end, "outcome: ");
     output_outcome_line(outcome, strlen("outcome: "), &end);
     buf_add_slice(&end, options->notes);
-    buf_printf(&end, "verdict: %s\n", verdict_name(verdict));
+    output_verdict_line(verdict, journal->options.target, &end);
     if (journal_worst_failure(journal) != NULL) {
         const size_t taken = print_rows_of(buf_slice(&end)) + options->rows_after;
         print_failure_screen(t, buf_slice(&notes), SCREEN_ROWS - MIN(taken, SCREEN_ROWS));
@@ -670,12 +670,11 @@ void output_print_with_later_commands(const struct journal *journal,
     buf_add_str(out, "outcome: ");
     output_outcome_line(&outcome, strlen("outcome: "), out);
     buf_add_slice(out, options->notes);
+    output_verdict_line(sum.verdict, journal->options.target, out);
     if (options->brief || !journal_can(journal, HAS_VIRTUAL_TIME)) {
-        buf_printf(out, "verdict: %s\n", verdict_name(sum.verdict));
         return;
     }
-    buf_printf(out, "verdict: %s\ntrace-hash: %016llx\n", verdict_name(sum.verdict),
-               (unsigned long long)sum.trace_hash);
+    buf_printf(out, "trace-hash: %016llx\n", (unsigned long long)sum.trace_hash);
     int64_t sim = sum.timeline_ns / (10 * MS_NS);
     int64_t wall = sum.wall_ns / (10 * MS_NS);
     buf_printf(out, "(%lld.%02llds simulated in %lld.%02llds)\n", (long long)(sim / 100),

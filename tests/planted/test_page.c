@@ -23,7 +23,7 @@ static void test_an_early_leader_is_unsafe_and_its_page_says_why(void **state)
         assert_says("\nclients: may have seen damage: the run ended early\n");
         assert_says("\nfingerprint: commit/quorum/commit\n");
         assert_says("\nstop at: quorate replay --db quorate-failures/followers-come-and-go-");
-        assert_says("verdict: unsafe\n");
+        assert_says("verdict: unsafe on ");
     }
 }
 

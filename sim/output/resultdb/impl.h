@@ -69,6 +69,8 @@ int resultdb_end_transaction(struct resultdb *store, int err);
     "(NOT max(is_past) OR campaign IN (SELECT campaign FROM attempt WHERE age = 0) OR " \
     "campaign IN (SELECT campaign FROM shard GROUP BY campaign "                        \
     "HAVING sum(finished) < max(shards) EXCEPT SELECT campaign FROM attempt WHERE test <> ''))"
+/* The suites of which a shard was merged since the file was opened. */
+#define RESULTDB_MERGED_SUITE_TABLE "CREATE TEMP TABLE IF NOT EXISTS merged_suite (suite TEXT);"
 /* A value of attempt.age. */
 #define RESULTDB_SUPERSEDED "2"
 /* The test to which a row with the column `campaign` belongs, and that of `run r`; '' for none. */

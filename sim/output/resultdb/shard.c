@@ -137,3 +137,29 @@ int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resul
     *count = rows.count;
     return err;
 }
+
+struct server_reader {
+    struct text_list *servers;
+    struct mem *mem;
+};
+
+static void take_server(const void *ctx, sqlite3_stmt *row)
+{
+    const struct server_reader *reader = ctx;
+    text_list_add(reader->servers, column_text(row, 0, reader->mem), reader->mem);
+}
+
+/* A runbook of a suite has no row in `shard`. */
+int resultdb_shards_servers(struct resultdb *store, struct mem *mem, struct text_list *servers)
+{
+    const struct server_reader reader = {servers, mem};
+    if (resultdb_sql(store, MERGED_TABLE RESULTDB_MERGED_SUITE_TABLE) != 0) {
+        return resultdb_fail(store);
+    }
+    return resultdb_query(
+        store,
+        "SELECT server FROM attempt JOIN attempt_run USING (attempt) JOIN outcome USING (run) "
+        "WHERE campaign IN (" RESULTDB_MERGED ") AND age < " RESULTDB_SUPERSEDED " UNION "
+        "SELECT server FROM test_result WHERE suite IN merged_suite AND server <> '' ORDER BY 1",
+        take_server, &reader, NULL, 0);
+}

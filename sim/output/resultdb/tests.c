@@ -5,8 +5,6 @@
 #include "base/text.h"
 #include "impl.h"
 
-#define MERGED_TABLE "CREATE TEMP TABLE IF NOT EXISTS merged_suite (suite TEXT);"
-
 static int write_row(struct resultdb *store, const struct resultdb_test *row)
 {
     const struct resultdb_value shard = resultdb_int((int64_t)row->shard);
@@ -70,7 +68,7 @@ int resultdb_tests_write(struct resultdb *store, const struct resultdb_test *row
 
 int resultdb_tests_note(struct resultdb *store, int64_t *count)
 {
-    const int err = resultdb_sql(store, MERGED_TABLE
+    const int err = resultdb_sql(store, RESULTDB_MERGED_SUITE_TABLE
                                  "INSERT INTO merged_suite SELECT DISTINCT suite FROM other.test");
     return err == 0 ? resultdb_ask(store, "SELECT count(*) FROM other.test", count) : err;
 }
@@ -172,8 +170,9 @@ static void pass_on(const void *ctx, sqlite3_stmt *row)
 int resultdb_tests_merged(struct resultdb *store, resultdb_test_fn *take, void *ctx)
 {
     const struct receiver to = {take, ctx};
-    if (resultdb_sql(store, MERGED_TABLE "DELETE FROM test WHERE suite NOT IN merged_suite AND "
-                                         "EXISTS (SELECT 1 FROM merged_suite)") != 0) {
+    if (resultdb_sql(store, RESULTDB_MERGED_SUITE_TABLE
+                     "DELETE FROM test WHERE suite NOT IN merged_suite AND "
+                     "EXISTS (SELECT 1 FROM merged_suite)") != 0) {
         return resultdb_fail(store);
     }
     return resultdb_query(

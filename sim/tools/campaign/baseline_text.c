@@ -186,7 +186,7 @@ void baseline_tell(const struct campaign *c, struct buf *out)
     }
     buf_printf(out, "\nexit %d (%s", c->result.exit, c->result.comparison);
     tell_scenarios_run(c, out);
-    buf_add_str(out, ")\n");
+    buf_printf(out, ") on %s\n", output_server(c->options.target));
 }
 
 static void json_trial(const struct campaign *c, const struct trial *trial, struct json *j)

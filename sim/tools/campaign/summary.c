@@ -428,7 +428,7 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out)
         }
     }
     tell_scenarios_run(c, out);
-    buf_add_str(out, ")\n");
+    buf_printf(out, ") on %s\n", output_server(c->options.target));
 }
 
 static void tell_worst(const struct campaign *c, struct buf *out)

@@ -201,5 +201,6 @@ void table_text(const struct runbook_table *table, const char *page, struct buf 
         buf_printf(out, "%-*s%s\n", LABEL_COLUMNS, "report", page);
     }
     table_write_totals(table, out);
-    buf_printf(out, "\nverdict: %s\n", verdict_name(table_verdict(table)));
+    buf_add_u8(out, '\n');
+    output_verdict_line(table_verdict(table), table->options.target, out);
 }

@@ -12,6 +12,7 @@
 #include "campaign/junit.h"
 #include "impl.h"
 #include "messages/exit_codes.h"
+#include "output/output.h"
 #include "pages/report_dir.h"
 #include "pages/report_pages.h"
 
@@ -356,8 +357,12 @@ static void write_totals(const struct suite *suite, int code, struct buf *out)
     size_t counts[VERDICT_COUNT] = {0};
     size_t elsewhere = 0;
     const char *joint = ": ";
+    struct text_list servers = {0};
     ARRAY_EACH (test, suite->tests) {
         (*(test->is_elsewhere ? &elsewhere : &counts[test->verdict]))++;
+        if (*test->result.server != '\0') {
+            output_add_server(&servers, test->result.server, suite->mem);
+        }
     }
     buf_printf(out, "exit %d (%zu test%s", code, suite->tests.count,
                text_plural(suite->tests.count));
@@ -374,7 +379,8 @@ static void write_totals(const struct suite *suite, int code, struct buf *out)
         buf_printf(out, "; shard %llu of %llu, so `quorate merge --verdict` decides",
                    (unsigned long long)options->shard, (unsigned long long)options->shards);
     }
-    buf_add_str(out, suite->has_output_error ? "; some outputs were not written)\n" : ")\n");
+    buf_add_str(out, suite->has_output_error ? "; some outputs were not written)" : ")");
+    output_end_with_servers(servers, out);
 }
 
 /* Most users want to test etcd, and may not know that the default server is another one. */

@@ -161,6 +161,7 @@ static bool run_runbook(struct suite *suite, struct suite_test *test, struct tur
     test->result.server = text_copy(suite->mem, output_server(c->line.options.target));
     test->added_flags = table_added_flags(c->table);
     table_write_totals(c->table, &test->summary);
+    buf_printf(&test->summary, ", on %s", test->result.server);
     if (test->verdict == VERDICT_PASS && !table_has_effect(c->table)) {
         buf_add_str(&test->summary, "; without `effect`, its job was not checked");
     }

@@ -35,6 +35,11 @@ def installed_etcd():
     return subprocess.run(query, capture_output=True, text=True).stdout or None
 
 
+def verdicts(lines):
+    """Returns the verdicts in these lines, without the server's name."""
+    return {line.split()[1] for line in lines if line.startswith("verdict: ")}
+
+
 class Page:
     def __init__(self, text, writes):
         self.text, self.writes = text, writes
@@ -46,7 +51,7 @@ class Page:
     def is_true(self, command, shown, printed):
         if self.has_other_etcd and not NEEDS_NO_ETCD.match(command):
             # Another etcd elects other leaders and has other bugs, which changes whole lines.
-            return all(line in printed for line in shown if line.startswith("verdict: "))
+            return verdicts(shown) <= verdicts(printed)
         return excerpt.is_excerpt(shown, printed, excerpt.FIGURES if NOT_REPEATABLE.search(command) else excerpt.VOLATILE)
 
     def run_command(self, text):

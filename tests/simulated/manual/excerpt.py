@@ -6,10 +6,11 @@ import functools
 import re
 
 GAP = "..."
-# What differs between two equal runs: the ID of the build, temporary paths, the place of etcd, and real times.
+# What differs between two equal runs: the build's ID and version, temporary paths, the place of etcd, and real times.
 VOLATILE = re.compile("|".join([
     r"(?:(?<=build )|(?<=build: )|(?<=@))(?:[0-9a-f]{7,}(?:-dirty)?|unknown)\b",
     r"(?<=\()/\S*/etcd(?=\))",
+    r"(?<=built-in quorated )[\d.]+",
     r"/tmp/\w+",
     r"(?<=simulated in )[\d.]+m?s",
     r"[\d.]+m?s(?= wall)",

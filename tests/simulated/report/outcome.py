@@ -181,7 +181,7 @@ class BuiltIn(Case):
     def test_every_output_says_that_a_cluster_is_dead(self):
         file = self.scenario(*DEAD, "disk: {member: n2, wipe: true}", "after: 1s", rest=WRITER + "budget: none")
         brief = self.stdout("run", file, "--brief", "--db=r.db")
-        self.assertRegex(brief, r"(?s)on built-in quorated \d.*\nended +n1 at .*\ncaveats +[1-9].*\noutcome: bad .*\nverdict: pass\n$")
+        self.assertRegex(brief, r"(?s)on built-in quorated \d.*\nended +n1 at .*\ncaveats +[1-9].*\noutcome: bad .*\nverdict: pass on built-in quorated \S+\n$")
         self.assertLessEqual(brief.count("\n"), 11)
         pages = [self.page("report", "--db=r.db"), self.page("compare", file, "--seeds=1")]
         texts = [self.stdout(command, file, "--seeds=1", "--db=c.db") for command in ("campaign", "compare")]

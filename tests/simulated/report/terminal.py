@@ -38,7 +38,7 @@ class Terminal(BaseCase):
         self.assertLessEqual(max(map(len, concise.splitlines())), 100)
 
     def test_pass_ends_with_a_command_that_works(self):
-        command = re.search(r"\nverdict: pass\nnext: +quorate (.*)\n$", on_terminal("run", "leader-crash"))[1]
+        command = re.search(r"\nverdict: pass on built-in quorated \S+\nnext: +quorate (.*)\n$", on_terminal("run", "leader-crash"))[1]
         self.assertIn("10 runs: 10 pass", in_pipe(*shlex.split(command)))
 
     def test_row_of_a_step_counts_the_members_after_it(self):
@@ -75,10 +75,10 @@ class Campaign(BaseCase):
 
     def test_a_pass_is_short_and_ends_with_the_result(self):
         lines = on_terminal("campaign", "leader-crash", "--seeds=1..3").splitlines()
-        self.assertEqual(lines[-1], "exit 0 (worst: pass; 3 runs: 3 pass)")
+        self.assertRegex(lines[-1], r"^exit 0 \(worst: pass; 3 runs: 3 pass\) on built-in quorated \S+$")
         self.assertLess(len(lines), 8, lines)
         for whole in in_pipe("campaign", "leader-crash", "--seeds=1"), on_terminal("campaign", "leader-crash", "--seeds=1", "--verbose"):
-            self.assertRegex(whole, r"(?s)\n  oracle .*\n  settle .*\nexit 0 \(worst: pass; 1 run: 1 pass\)\n$")
+            self.assertRegex(whole, r"(?s)\n  oracle .*\n  settle .*\nexit 0 \(worst: pass; 1 run: 1 pass\) on [^\n]+\n$")
 
     def test_a_new_failure_follows_the_accepted_one_with_a_command_that_repeats_it(self):
         self.write_failing("old", "a")
@@ -86,7 +86,7 @@ class Campaign(BaseCase):
         pathlib.Path("known").write_text("old step/*\n")
         said = on_terminal("campaign", "old.yaml", "new.yaml", "leader-crash", "--seeds=1..2", "--known=known")
         self.assertRegex(said, r"(?s)\naccepted by --known: step/\S+ \(2 runs\)\n\nNEW  unmet  step/\S+  \(2 of 6 runs\)\n"
-                               r".*\nexit 7 \(1 new failure, 1 accepted; 6 runs: 2 pass, 4 unmet\)\n$")
+                               r".*\nexit 7 \(1 new failure, 1 accepted; 6 runs: 2 pass, 4 unmet\) on [^\n]+\n$")
         self.assertNotIn("leader-crash", said)
         self.assertIn("verdict: unmet", in_pipe(*shlex.split(re.search(r"again: +quorate (.*)", said)[1])))
 
@@ -94,7 +94,7 @@ class Campaign(BaseCase):
         self.write_failing("old", "a")
         words = "campaign", "old.yaml", "--seeds=1", "--known=step/*"
         self.assertIn("exit 0 (no new failure, 1 accepted; 1 run: 1 unmet)", on_terminal(*words))
-        self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet)\n", in_pipe(*words))
+        self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet) on ", in_pipe(*words))
 
     def test_the_last_line_of_a_pass_says_how_few_scenarios_ran(self):
         for name in "abcdef":
@@ -102,7 +102,7 @@ class Campaign(BaseCase):
         words = "campaign", ".", "--seeds=1", "--jobs=1", "--time=3s"
         with unittest.mock.patch.dict(os.environ, QUORATE_TEST_RUN_TIME="1s"):
             for more in [], ["--brief"], ["--baseline=sim"], ["--baseline=sim", "--brief"]:
-                self.assertRegex(in_pipe(*words, *more), r"\nexit 0 \(.*; only [1-5] of 6 scenarios ran\)\n$")
+                self.assertRegex(in_pipe(*words, *more), r"\nexit 0 \(.*; only [1-5] of 6 scenarios ran\) on .+\n$")
             self.assertNotIn("scenarios ran", in_pipe(*words[:-1], "--seeds=1..99", "--time=9s"))
 
     def test_the_calls_of_an_application_are_summed_and_explain_its_caveats(self):

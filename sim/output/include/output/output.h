@@ -72,6 +72,12 @@ void output_outcomes(const struct journal *journal, struct buf *out);
 const char *output_server(const struct target *target);
 /* The same without the platform: "etcd 3.4.23". */
 const char *output_version(const struct target *target);
+/* Appends a line such as "verdict: pass on simulated etcd 3.4.23". */
+void output_verdict_line(enum verdict verdict, const struct target *target, struct buf *out);
+/* Adds a copy of a text of output_server, unless the list has it. */
+void output_add_server(struct text_list *servers, const char *server, struct mem *mem);
+/* Ends a line that has the verdict of several runs with " on A and B". The list may be empty. */
+void output_end_with_servers(struct text_list servers, struct buf *out);
 /* Appends which figures of an unmodified program in the simulator mean nothing. */
 void output_computing_note(struct buf *out);
 /* Appends the notes of a run that a campaign counts, each as a line. `known` is its --known. */

@@ -16,7 +16,7 @@ static void test_results_of_the_first_version_are_read_and_continued(void **stat
     check("replay --db first.db small/1 --trace", 7, "recorded with build 8fd9bb5");
     check("record --db first.db small/1 -o small.yaml", 0, "recorded: unmet");
     check("merge -o all.db first.db", 0, "first.db: 1 run, 1 new, 0 replaced\n");
-    check("run small.yaml --seed 2 --db first.db", 7, "verdict: unmet\n");
+    check("run small.yaml --seed 2 --db first.db", 7, "verdict: unmet on ");
     check("diff --db first.db small/1 small/2", 1, "a: small/1@8fd9bb5  unmet");
     check("report --campaign --db first.db -o night", 0, "night/index.html\n");
     check("shrink --db first.db small/1@8fd9bb5 -o least.yaml", 0, "fails with expect/voters");

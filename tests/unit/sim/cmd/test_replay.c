@@ -89,7 +89,7 @@ static void test_run_with_until_is_replayed_to_the_same_end(void **state)
     assert_int_equal(quorate("run " SCENARIOS "/two-member-stall.yaml --until 3s --db short.db"),
                      0);
     assert_int_equal(quorate("replay --db short.db"), 0);
-    assert_says("verdict: stopped\n");
+    assert_says("verdict: stopped on ");
     assert_says("replay:  the same run as recorded, two-member-stall/1@");
 }
 

@@ -3,7 +3,10 @@
 
 #include <sqlite3.h>
 
+#include "base/version.h"
 #include "support/seeds.h"
+
+#define BUILT_IN "built-in quorated " QUORATE_VERSION
 
 static void assert_passes(const char *scenario, int seeds)
 {
@@ -15,7 +18,7 @@ static void assert_passes(const char *scenario, int seeds)
             print_error("seed %d: %s\n", seed, output);
         }
         assert_int_equal(code, 0);
-        assert_says("verdict: pass\ntrace-hash: ");
+        assert_says("verdict: pass on " BUILT_IN "\ntrace-hash: ");
     }
 }
 
@@ -193,7 +196,7 @@ static void test_false_expectation_is_unmet_with_place_and_values(void **state)
     assert_says("infra2 was added at 2.00");
     assert_says("; 0 later steps not run\n");
     assert_says("saved:   quorate-failures/false-hope-1.db   (run false-hope/1@");
-    assert_says("verdict: unmet\n");
+    assert_says("verdict: unmet on ");
     assert_int_equal(access("quorate-failures/false-hope-1.db", F_OK), 0);
 }
 
@@ -205,7 +208,7 @@ static void test_a_false_interval_is_unmet(void **state)
     assert_int_equal(quorate("run interval.yaml"), 7);
     assert_says("interval.yaml:11:33: writes must be served during 3s .. 12s\n");
     assert_says("got       probe-put: probe-put-");
-    assert_says("verdict: unmet\n");
+    assert_says("verdict: unmet on ");
 }
 
 /* While the disks are slow, a write takes more than 500 ms, but less than the time that `must`
@@ -326,7 +329,7 @@ static void test_interval_without_requests_is_undecided(void **state)
                                  "  - {during: 3s .. 12s, writes: cannot}\n");
     assert_int_equal(quorate("run few.yaml"), 6);
     assert_says("0 attempts, too few to check");
-    assert_says("verdict: undecided\n");
+    assert_says("verdict: undecided on ");
 }
 
 static void test_a_run_that_does_nothing_is_stalled(void **state)
@@ -337,7 +340,7 @@ static void test_a_run_that_does_nothing_is_stalled(void **state)
                             "timeline:\n  - {at: 1s, crash: node01}\nsettle: none\n");
     assert_int_equal(quorate("run idle.yaml"), 3);
     assert_says("the scenario has no expectation, and no request was acknowledged");
-    assert_says("verdict: stalled\n");
+    assert_says("verdict: stalled on ");
 }
 
 static void test_puts_over_the_quota_are_not_a_stall(void **state)
@@ -484,7 +487,7 @@ static void test_run_ended_by_until_is_stopped(void **state)
 {
     (void)state;
     assert_int_equal(quorate("run " SCENARIOS "/two-member-stall.yaml --until 3s"), 0);
-    assert_says("verdict: stopped\n");
+    assert_says("verdict: stopped on ");
 }
 
 static void test_a_run_that_reaches_its_limit_of_events_is_unfinished(void **state)
@@ -492,7 +495,7 @@ static void test_a_run_that_reaches_its_limit_of_events_is_unfinished(void **sta
     (void)state;
     assert_int_equal(quorate("run " SCENARIOS "/leader-crash.yaml --max-events 3000"), 8);
     assert_says("the limit of 3000 events was reached");
-    assert_says("verdict: unfinished\n");
+    assert_says("verdict: unfinished on ");
     assert_says(" --seed 1 --max-events 3000\n");
     assert_int_equal(quorate("run " SCENARIOS "/leader-crash.yaml --max-events 0"), 2);
 }
@@ -506,7 +509,8 @@ static void test_many_cases_end_with_a_summary_and_the_failures(void **state)
     assert_int_equal(quorate("run many.yaml"), 7);
     assert_says("many.10 ");
     assert_says("\n10 cases: 9 passed, 1 failed\n  unmet        many.7   many.yaml:8:");
-    assert_string_equal(output + strlen(output) - strlen("verdict: unmet\n"), "verdict: unmet\n");
+    const char *last = "verdict: unmet on " BUILT_IN "\n";
+    assert_string_equal(output + strlen(output) - strlen(last), last);
 }
 
 static void test_the_file_of_a_run_keeps_the_end_of_its_trace(void **state)

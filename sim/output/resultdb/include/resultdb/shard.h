@@ -3,6 +3,7 @@
 #define RESULTDB_SHARD_H
 
 #include "base/array.h"
+#include "base/text_list.h"
 #include "resultdb/resultdb.h"
 
 /* A row of table `shard`. */
@@ -35,5 +36,9 @@ int resultdb_goal_write(struct resultdb *store, const char *campaign, const char
  */
 int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resultdb_shard **shards,
                            size_t *count) MUST_CHECK;
+/* Adds the servers on which those shards have run, each once, allocated from `mem`. Returns 0 or
+ * ERR_IO. */
+int resultdb_shards_servers(struct resultdb *store, struct mem *mem,
+                            struct text_list *servers) MUST_CHECK;
 
 #endif

@@ -95,7 +95,7 @@ static void test_violated_rule_names_the_run_which_continues(void **state)
     assert_told(&f, "\n  state at 2.000 ");
     assert_told(&f, "\nfingerprint: election/");
     assert_told(&f, "again:   quorate run t.yaml --seed 1\n");
-    assert_told(&f, "verdict: unsafe\n");
+    assert_told(&f, "verdict: unsafe on ");
     teardown(&f);
 }
 

@@ -107,6 +107,7 @@ static struct run_options options_of(struct running *c)
     run_meter_begin(&c->meter, c->mem, c->keeping ? "storing the failed run: " : "");
     o.progress = silent ? NULL : &c->meter.progress;
     o.warn = c->part.asked ? NULL : warn;
+    o.stands_alone = true;
     o.until_ns = c->until_ns;
     o.events_max = c->part.events_max;
     o.memory_fill = c->part.fill;

@@ -133,6 +133,16 @@ struct caveat *journal_add_caveat(struct journal *journal, enum caveat_kind kind
     return &journal->caveats.items[journal->caveats.count - 1];
 }
 
+struct caveat *journal_add_caveat_at(struct journal *journal, enum caveat_kind kind, int line,
+                                     const char *text)
+{
+    text = line != 0 ? text_printf(journal->mem, "line %d: %s", line, text)
+                     : text_copy(journal->mem, text);
+    struct caveat *caveat = journal_add_caveat(journal, kind, text, 1);
+    caveat->line = line;
+    return caveat;
+}
+
 void journal_add_pod_event(struct journal *journal, struct pod_event event)
 {
     event.time_ns = journal_now(journal);

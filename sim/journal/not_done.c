@@ -12,7 +12,7 @@ static const char *const kind_names[] = {
     [NOT_DONE_RENAMED] = "renamed",         [NOT_DONE_LIMITED] = "limited",
     [NOT_DONE_NO_MEMBER] = "no-member-hit", [NOT_DONE_NO_EFFECT] = "no-effect",
     [NOT_DONE_UNREACHED] = "not-reached",   [NOT_DONE_SKIPPED] = "skipped",
-    [NOT_DONE_OTHER_LINKS] = "other-links"};
+    [NOT_DONE_OTHER_LINKS] = "other-links", [NOT_DONE_REPLACED] = "replaced"};
 
 static struct not_done *add_entry(struct journal *journal, enum not_done_kind kind, int line,
                                   const char *text)

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "figures/no_space.h"
 #include "journal/renamed_flags.h"
+#include "journal/rule_results.h"
 #include "journal/runbook_warnings.h"
 #include "rules/sums.h"
 #include "rules/triggers.h"
@@ -152,16 +153,31 @@ static bool is_prominent(const struct caveat *caveat)
     return caveat_distorts_metrics(caveat->kind) || caveat->kind == CAVEAT_APPLICATION;
 }
 
+/* True for a flaw or gap that a failure of the run states. */
+static bool is_in_failure(const struct journal *journal, const struct caveat *caveat)
+{
+    switch (caveat_class(caveat->kind)) {
+    case CLASS_FLAW: return rule_has_failed(journal, RULE_NO_FLAW);
+    case CLASS_GAP: return rule_has_failed(journal, RULE_NO_GAP);
+    case CLASS_NOTE: break;
+    }
+    return false;
+}
+
 /* True for the caveats that short outputs only count. */
 static bool is_minor(const struct journal *journal, const struct caveat *caveat)
 {
     return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat) &&
-           !is_about_runbook(journal, caveat) && !is_pod_warning(journal, caveat);
+           !is_in_failure(journal, caveat) && !is_about_runbook(journal, caveat) &&
+           !is_pod_warning(journal, caveat);
 }
 
 static void print_prominent_caveats(struct printing *t)
 {
     ARRAY_EACH (caveat, t->journal->caveats) {
+        if (is_in_failure(t->journal, caveat)) {
+            continue;
+        }
         if (is_runbook_warning(t->journal, caveat) || is_pod_warning(t->journal, caveat)) {
             print_counted(t, LABEL_WARNING, caveat->text, 1);
         } else if (is_prominent(caveat)) {

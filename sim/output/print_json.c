@@ -58,6 +58,7 @@ static void json_caveats(const struct journal *journal, struct json *j)
     ARRAY_EACH (caveat, journal->caveats) {
         json_object(j);
         json_key_cstr(j, "kind", caveat_name(caveat->kind));
+        json_key_cstr(j, "class", caveat_class_name(caveat->kind));
         json_key_u64(j, "count", caveat->count);
         json_key_cstr(j, "text", caveat->text);
         json_object_end(j);

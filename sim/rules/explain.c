@@ -92,6 +92,10 @@ void rules_write_text(const struct rule_choice *choice, struct buf *out)
         if (choice->caveats[i]) {
             title(out, "warning", caveat_name(i));
             field(out, "means", "%s", caveat_words(i));
+            field(out, "class", "%s", caveat_class_name(i));
+            if (*caveat_remedy(i) != '\0') {
+                field(out, "remedy", "%s", caveat_remedy(i));
+            }
         }
     }
     for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
@@ -199,6 +203,7 @@ void rules_write_json(const struct rule_choice *choice, struct buf *out)
         if (all.caveats[i]) {
             json_object(&j);
             json_text(&j, "kind", caveat_name(i));
+            json_text(&j, "class", caveat_class_name(i));
             json_text(&j, "text", caveat_words(i));
             json_object_end(&j);
         }

@@ -132,11 +132,12 @@ void rules_write_markdown(struct buf *out)
     write_shared_exemptions(&text, out);
     buf_fini(&text);
     buf_add_str(out, "\n## Warnings\n\n"
-                     "A warning is printed with the label `caveat`, or `warning` if it is about a "
-                     "runbook. It does not fail the run.\n\n"
-                     "| warning | meaning |\n| --- | --- |\n");
+                     "The [class](verdicts.md#warnings) of a warning says what it does to the "
+                     "verdict.\n\n"
+                     "| warning | class | meaning |\n| --- | --- | --- |\n");
     for (enum caveat_kind i = 0; i < CAVEAT_COUNT; i++) {
-        buf_printf(out, "| `%s` | %s |\n", caveat_name(i), caveat_words(i));
+        buf_printf(out, "| `%s` | %s | %s |\n", caveat_name(i), caveat_class_name(i),
+                   caveat_words(i));
     }
     buf_add_str(out, "\n## Preconditions\n\n| precondition | is met if |\n| --- | --- |\n");
     for (enum need i = 0; i < NEED_COUNT; i++) {

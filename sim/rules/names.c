@@ -17,20 +17,41 @@ int verdict_exit(enum verdict verdict)
     return exits[verdict];
 }
 
+static const struct {
+    enum caveat_class class;
+    const char *name;
+    const char *words;
+    const char *remedy;
+} caveats[] = {
+#define WARNING(NAME, class, name, words, remedy) {class, name, words, remedy},
+#include "rules/warnings/all.def"
+};
+
 const char *caveat_name(enum caveat_kind kind)
 {
-#define X(NAME, name, words) name,
-    static const char *const names[] = {CAVEATS(X)};
-#undef X
-    return names[kind];
+    return caveats[kind].name;
 }
 
 const char *caveat_words(enum caveat_kind kind)
 {
-#define X(NAME, name, words) words,
-    static const char *const texts[] = {CAVEATS(X)};
-#undef X
-    return texts[kind];
+    return caveats[kind].words;
+}
+
+const char *caveat_remedy(enum caveat_kind kind)
+{
+    return caveats[kind].remedy;
+}
+
+enum caveat_class caveat_class(enum caveat_kind kind)
+{
+    return caveats[kind].class;
+}
+
+const char *caveat_class_name(enum caveat_kind kind)
+{
+    static const char *const names[] = {
+        [CLASS_NOTE] = "note", [CLASS_GAP] = "gap", [CLASS_FLAW] = "flaw"};
+    return names[caveat_class(kind)];
 }
 
 const struct need_words *need_at(enum need need)

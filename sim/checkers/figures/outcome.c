@@ -224,8 +224,8 @@ static void take_failures(const struct journal *journal, struct run_outcome *o)
 /* What a warning has done to clients is in the other harms. */
 static bool has_failed_check(const struct journal *journal)
 {
-    for (size_t i = 0; i < journal->failures.count; i++) {
-        if (journal->failures.items[i].acceptance != ACCEPTED_AS_WARNING) {
+    ARRAY_EACH (f, journal->failures) {
+        if (f->acceptance != ACCEPTED_AS_WARNING && f->row != rule_at(RULE_NO_GAP)) {
             return true;
         }
     }
@@ -309,6 +309,7 @@ static bool omission_matters(const struct journal *journal, const struct not_don
 {
     switch (entry->kind) {
     case NOT_DONE_RENAMED:
+    case NOT_DONE_REPLACED:
     case NOT_DONE_OTHER_LINKS:
     case NOT_DONE_UNREACHED: return false;
     case NOT_DONE_NOT_DRAWN:

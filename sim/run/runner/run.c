@@ -13,10 +13,10 @@
 #include "base/text.h"
 #include "diagnosis/diagnosis.h"
 #include "hosts/hosts.h"
-#include "journal/accepted.h"
 #include "journal/halt.h"
 #include "journal/root_login.h"
 #include "journal/rule_results.h"
+#include "journal/warning_verdict.h"
 #include "operator/runbook.h"
 #include "platform/agent.h"
 #include "pods/chart_date.h"
@@ -535,7 +535,7 @@ void run_go(struct run *run)
     omissions_check(run);
     real_check(run);
     count_soundness(run);
-    journal_accept_failures(run->journal);
+    journal_conclude(run->journal);
     run->journal->platform.wall_ns = clock_ns(CLOCK_MONOTONIC) - run->started_wall_ns;
     run->journal->platform.cpu_ns = cpu_ns(run) - run->started_cpu_ns;
 }

@@ -44,7 +44,7 @@ void campaign_free(struct campaign *c)
     }
     for (size_t i = 0; i < c->parts.count; i++) {
         scenario_free(c->parts.items[i].s);
-        miss_sums_fini(c->mem, &c->parts.items[i].misses);
+        gap_sums_fini(&c->parts.items[i].misses, c->mem);
         mem_free(c->mem, c->parts.items[i].difference.packed);
     }
     POINTER_EACH (s, c->tabled) {

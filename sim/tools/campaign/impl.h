@@ -173,7 +173,7 @@ struct part {
     struct outcome_sums outcomes;
     uint64_t steps_fired; /* bit i is set if some run reached step i */
     struct not_done_sums not_done;
-    struct miss_sums misses;
+    struct gap_sums misses;
     struct {
         char *packed; /* NULL: no run has one */
         uint64_t seed;

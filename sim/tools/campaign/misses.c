@@ -9,20 +9,12 @@
 #include "resultdb/shard.h"
 #include "runner/misses.h"
 #include "runner/moments.h"
+#include "scenario/recording.h"
 #include "shipped/shipped.h"
 
-#define INDENT     5
-#define LISTED_MAX 4 /* misses of one scenario */
+#define INDENT 5
 
 /* One run ---------------------------------------------------------------------------------------*/
-
-/* True for a recording that `shrink` has not reduced, and so has not renamed. It also has the
- * faults that had no effect in the recorded run, or that a fixed build skips. */
-static bool is_whole_recording(const struct scenario *s)
-{
-    return s->from.scenario != NULL &&
-           (s->from.fails == NULL || strcmp(s->name, s->from.scenario) == 0);
-}
 
 /* In a shipped scenario or a recording, one effective fault is enough: users cannot edit the
  * former, and most random faults of the latter are unrelated to its failure. */
@@ -42,19 +34,8 @@ bool run_has_missed(const struct campaign *c, size_t part, const struct run *run
         return true;
     }
     const bool has_random_steps =
-        is_whole_recording(s) || (is_recording && scenario_has_nemesis(s));
+        scenario_is_whole_recording(s) || (is_recording && scenario_has_nemesis(s));
     return misses.has[MISS_STEP] && !has_random_steps && !shipped_contains(s->path);
-}
-
-/* The last points of a sweep may lie beyond the end of the operation that it hits. */
-static bool is_point_of_sweep(const struct scenario *s)
-{
-    bool may_give_up = false;
-    for (size_t i = 0; i < s->step_count; i++) {
-        const struct action *a = &s->steps[i].action;
-        may_give_up |= action_has_failpoint(a) && a->failpoint.within_ns != 0;
-    }
-    return s->sweep.point > 0 || (s->rounds.cases > 0 && may_give_up);
 }
 
 static bool judges_misses(const struct campaign *c)
@@ -62,19 +43,23 @@ static bool judges_misses(const struct campaign *c)
     return c->options.test != NULL && c->options.checks_gaps && c->tabled.count == 0;
 }
 
-/* The first line says whether the run is complete. The others have a line number and a text. */
 void misses_pack(const struct campaign *c, size_t part, const struct run *run, struct buf *out)
 {
     const struct scenario *s = c->parts.items[part].s;
+    if (c->options.checks_gaps) {
+        gaps_pack(run_journal(run), out);
+    }
     if (!judges_misses(c) || shipped_contains(s->path)) {
         return;
     }
     const struct run_misses misses = run_misses(run);
-    const bool is_whole = is_whole_recording(s);
-    const bool needs_all = (s->from.fails != NULL && !is_whole) || is_point_of_sweep(s);
+    const bool is_whole = scenario_is_whole_recording(s);
+    const bool needs_all = (s->from.fails != NULL && !is_whole) || gaps_are_pooled(s);
     const bool is_incomplete = misses.has[MISS_EVENT] || (needs_all && misses.list.count > 0) ||
                                (is_whole && misses.lacks_all_faults);
-    buf_add_str(out, is_incomplete ? "-\n" : "+\n");
+    if (is_incomplete) {
+        out->ptr[0] = '-';
+    }
     ARRAY_EACH (miss, misses.list) {
         if (miss->kind != MISS_STEP || !is_whole || misses.lacks_all_faults) {
             buf_printf(out, "%d %s\n", miss->line, miss->text);
@@ -88,105 +73,39 @@ void misses_pack(const struct campaign *c, size_t part, const struct run *run, s
 static struct part *first_of_sweep(const struct campaign *c, size_t index)
 {
     const struct scenario *s = c->parts.items[index].s;
-    const bool is_point = is_point_of_sweep(s);
+    const bool is_point = gaps_are_pooled(s);
     for (size_t i = 0; i < index && is_point; i++) {
         const struct scenario *other = c->parts.items[i].s;
         if (other->sweep.series == s->sweep.series && strcmp(other->path, s->path) == 0 &&
-            is_point_of_sweep(other)) {
+            gaps_are_pooled(other)) {
             return &c->parts.items[i];
         }
     }
     return &c->parts.items[index];
 }
 
-static struct miss *miss_of(struct mem *mem, struct miss_sums *sums, uint64_t line,
-                            struct slice text)
-{
-    for (size_t i = 0; i < sums->list.count; i++) {
-        if (sums->list.items[i].line == line && slice_eq_str(text, sums->list.items[i].text)) {
-            return &sums->list.items[i];
-        }
-    }
-    struct miss *miss = ARRAY_PUSH(mem, sums->list);
-    *miss = (struct miss){line, text_copy_slice(mem, text), 0};
-    return miss;
-}
-
 void misses_add(struct campaign *c, size_t part, const struct run_result *result, bool has_failed)
 {
-    struct slice rest = slice_str(result->misses != NULL ? result->misses : "");
-    if (rest.len == 0) {
-        return;
-    }
-    struct miss_sums *sums = &first_of_sweep(c, part)->misses;
-    sums->runs++;
-    sums->incomplete += slice_eq_str(slice_cut(&rest, '\n'), "-") && !has_failed;
-    while (rest.len > 0 && !has_failed) {
-        struct slice text = slice_cut(&rest, '\n');
-        uint64_t line = 0;
-        if (slice_to_u64(slice_cut(&text, ' '), &line) == 0) {
-            miss_of(c->mem, sums, line, text)->runs++;
-        }
+    if (result->misses != NULL && *result->misses != '\0') {
+        /* A failure may be one that the baseline has too, and then decides nothing. */
+        gap_sums_add(&first_of_sweep(c, part)->misses, slice_str(result->misses),
+                     has_failed && !c->options.has_baseline, c->mem);
     }
 }
 
-void miss_sums_fini(struct mem *mem, struct miss_sums *sums)
+static bool is_untested(const struct gap_sums *sums)
 {
-    ARRAY_EACH (miss, sums->list) {
-        mem_free(mem, miss->text);
-    }
-    mem_free(mem, sums->list.items);
+    return gap_sums_verdict(sums) != VERDICT_PASS;
 }
 
-/* Returns the first thing that all runs have missed, or NULL. */
-static const struct miss *missed_by_all(const struct miss_sums *sums)
+static void describe(const struct gap_sums *sums, struct buf *out)
 {
-    ARRAY_EACH (miss, sums->list) {
-        if (miss->runs >= sums->runs) {
-            return miss;
-        }
+    if (sums->runs == 1) {
+        buf_add_str(out, "its only run has a gap, which more seeds may close:\n");
+    } else {
+        buf_printf(out, "each of its %llu runs has a gap:\n", (unsigned long long)sums->runs);
     }
-    return NULL;
-}
-
-static bool is_untested(const struct miss_sums *sums)
-{
-    return sums->list.count > 0 && (sums->incomplete == sums->runs || missed_by_all(sums) != NULL);
-}
-
-/* Appends what all runs have missed, or else what has kept each from being complete. */
-static void describe(const struct miss_sums *sums, struct buf *out)
-{
-    const bool is_scattered = missed_by_all(sums) == NULL;
-    size_t count = 0;
-    buf_add_str(out, "its situation did not arise in ");
-    campaign_plural(sums->runs, "run", out);
-    buf_add_str(out, is_scattered ? ", because each missed a part of it" : "");
-    ARRAY_EACH (miss, sums->list) {
-        if ((!is_scattered && miss->runs < sums->runs) || ++count > LISTED_MAX) {
-            continue;
-        }
-        buf_add_str(out, count == 1 ? ": " : "; ");
-        if (miss->line > 0) {
-            buf_printf(out, "line %llu: ", (unsigned long long)miss->line);
-        }
-        buf_add_str(out, miss->text);
-        if (is_scattered) {
-            buf_add_str(out, " (");
-            campaign_plural(miss->runs, "run", out);
-            buf_add_str(out, ")");
-        }
-    }
-    if (count > LISTED_MAX) {
-        buf_printf(out, "; and %zu more", count - LISTED_MAX);
-    }
-}
-
-static void describe_gap(const struct miss_sums *sums, struct buf *out)
-{
-    describe(sums, out);
-    buf_add_str(out, "; adapt the scenario, run more seeds, or give `optional: true` to a step "
-                     "that need not happen");
+    gap_sums_write(sums, out);
 }
 
 /* One campaign or shard -------------------------------------------------------------------------*/
@@ -200,11 +119,9 @@ void misses_check(struct campaign *c)
     struct buf reason = {.mem = c->mem};
     ARRAY_EACH (part, c->parts) {
         if (is_untested(&part->misses)) {
-            const struct miss *first = missed_by_all(&part->misses);
-            first = first != NULL ? first : &part->misses.list.items[0];
             buf_clear(&reason);
-            describe_gap(&part->misses, &reason);
-            gaps_add_at(c, part->s, MAX(first->line, 1), buf_cstr(&reason));
+            describe(&part->misses, &reason);
+            gaps_add_at(c, part->s, MAX(gap_sums_line(&part->misses), 1), buf_cstr(&reason));
         }
     }
     buf_fini(&reason);
@@ -222,7 +139,7 @@ void misses_tell(const struct campaign *c, struct buf *out)
         if (is_left_to_merge(c, part)) {
             buf_clear(&text);
             describe(&part->misses, &text);
-            buf_add_str(&text, "; `quorate merge --verdict` fails if no other shard gets there");
+            buf_add_str(&text, "\n`quorate merge --verdict` fails if the other shards have it too");
             buf_printf(out, "\nnot tested in this shard: %s\n", part->s->name);
             tell_labelled(INDENT, "", buf_cstr(&text), out);
         }
@@ -233,7 +150,7 @@ void misses_tell(const struct campaign *c, struct buf *out)
 void misses_json(const struct campaign *c, struct json *j)
 {
     struct buf text = {.mem = c->mem};
-    if (!judges_misses(c) || c->options.shards == 1) {
+    if (!c->options.checks_gaps || c->options.shards == 1) {
         return;
     }
     json_key_array(j, "untested_in_shard");
@@ -255,11 +172,11 @@ void misses_json(const struct campaign *c, struct json *j)
 int misses_save(const struct campaign *c)
 {
     ARRAY(struct resultdb_miss) rows = {0};
-    if (!judges_misses(c) || c->options.shards == 1) {
+    if (!c->options.checks_gaps || c->options.shards == 1) {
         return 0;
     }
     ARRAY_EACH (part, c->parts) {
-        const struct miss_sums *sums = &part->misses;
+        const struct gap_sums *sums = &part->misses;
         *ARRAY_PUSH(c->mem, rows) =
             (struct resultdb_miss){part->s->name, 0, "", sums->runs, sums->incomplete};
         ARRAY_EACH (miss, sums->list) {
@@ -277,7 +194,7 @@ int misses_save(const struct campaign *c)
 
 struct merged_scenario {
     const char *name;
-    struct miss_sums sums;
+    struct gap_sums sums;
 };
 
 struct merging {
@@ -293,8 +210,8 @@ static void take_row(void *ctx, const struct resultdb_miss *row)
         *ARRAY_PUSH(m->mem, m->scenarios) = (struct merged_scenario){
             text_copy(m->mem, row->scenario), {.runs = row->runs, .incomplete = row->missed}};
     } else if (m->scenarios.count > 0) {
-        struct miss_sums *sums = &m->scenarios.items[m->scenarios.count - 1].sums;
-        miss_of(m->mem, sums, row->line, slice_str(row->what))->runs = row->missed;
+        struct gap_sums *sums = &m->scenarios.items[m->scenarios.count - 1].sums;
+        gap_sums_entry(sums, row->line, slice_str(row->what), m->mem)->runs = row->missed;
     }
 }
 
@@ -311,7 +228,7 @@ enum verdict misses_check_shards(struct resultdb *store, const struct resultdb_s
     ARRAY_EACH (s, m.scenarios) {
         if (is_untested(&s->sums)) {
             struct buf reason = {.mem = m.mem};
-            describe_gap(&s->sums, &reason);
+            describe(&s->sums, &reason);
             buf_printf(&details, "\nNOT TESTED  %s\n", s->name);
             tell_labelled(INDENT, "", buf_cstr(&reason), &details);
             if (count++ == 0) {

@@ -7,21 +7,9 @@
 #ifndef CAMPAIGN_MISSES_H
 #define CAMPAIGN_MISSES_H
 
-#include "base/array.h"
 #include "base/json.h"
 #include "campaign/campaign.h"
-
-struct miss {
-    uint64_t line;
-    char *text;
-    uint64_t runs; /* that have missed it */
-};
-
-struct miss_sums {
-    uint64_t runs;
-    uint64_t incomplete; /* runs that missed a fault or event, if one run needs all of them */
-    ARRAY(struct miss) list;
-};
+#include "journal/warning_verdict.h"
 
 struct run_result;
 
@@ -42,6 +30,5 @@ int misses_save(const struct campaign *c);
  * in the results file. Returns the verdict for that. */
 enum verdict misses_check_shards(struct resultdb *store, const struct resultdb_shard *first,
                                  struct buf *out);
-void miss_sums_fini(struct mem *mem, struct miss_sums *sums);
 
 #endif

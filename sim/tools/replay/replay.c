@@ -192,6 +192,7 @@ int replay_run(struct replay *r)
     if (r->exec != NULL) {
         tell_added_flags(r);
     }
+    options.stands_alone = true;
     struct run *run = run_new(r->kept.s, &options);
     both.run = r->trace ? run : NULL;
     if (advance(r, run) != 0) {

@@ -49,7 +49,7 @@ class Situations(MissesCase):
         said = self.shell("quorate test --annotate", UNDECIDED)
         self.assertIn("::error file=a.yaml,line=10", said)
         for text in said, self.read("quorate-results/junit.xml"), self.read("quorate-results/report/index.html"):
-            self.assertRegex(text, r"did not arise in 1 run: line 10: never seen: election\(n2\)")
+            self.assertRegex(text, r"line 10: never seen: election\(n2\)")
         self.shell("quorate merge --verdict -o all.db quorate-results/results.db", UNDECIDED)
         self.shell("quorate run a.yaml && quorate campaign a.yaml --seeds 1")
 
@@ -66,7 +66,7 @@ class Situations(MissesCase):
         self.write("quorate.yaml", "tests: {t: {scenarios: own, seeds: 1..2}}")
         reasons = self.reasons()
         self.assertEqual(set(reasons), {"nobody", "cases.n2", "condition", "recorded", "idle"})
-        self.assertRegex(reasons["nobody"], r'2 runs: line 7: "pause n2[^"]*" never took effect; adapt')
+        self.assertRegex(reasons["nobody"], r'2 runs has a gap:\nline 7: "pause n2[^"]*" never took effect')
         self.assertIn("no random fault", reasons["idle"])
 
     def test_a_fault_that_a_correct_cluster_prevents_can_be_optional(self):
@@ -109,9 +109,9 @@ class Situations(MissesCase):
     def test_one_run_has_to_see_all_events(self):
         self.scenario("a", "until: 2s\nprobe: {put: 500ms}\nreaches: [leader == n1, leader == n2]", members=3)
         self.write("quorate.yaml", "tests: {t: {scenarios: a, seeds: 1..12}}")
-        self.assertIn("each missed a part", self.reasons()["a"])
+        self.assertRegex(self.reasons()["a"], r"in \d+ runs, line 6: never seen: leader == n2")
         self.shell("quorate test --shard 1/2 && quorate test --shard 2/2")
-        self.assertIn("each missed a part", self.shell(MERGE, UNDECIDED))
+        self.assertIn("each of its 12 runs has a gap", self.shell(MERGE, UNDECIDED))
 
     def test_a_failure_wins_unless_it_is_accepted(self):
         self.scenario("a", "timeline: [{ctl: get a, expect: {contains: never}}]\nreaches: [leader == n2]\nleader: n1", 3)
@@ -144,7 +144,7 @@ class Shards(MissesCase):
             said = self.shell("quorate merge --verdict -o all.db 1.db 2.db", code)
             self.shell("quorate report --campaign --db all.db -o report")
             for text in said, self.read("report/index.html"):
-                self.assertEqual("did not arise in 2 runs" in text, code != 0)
+                self.assertEqual("each of its 2 runs has a gap" in text, code != 0)
 
     def test_the_merge_forgets_the_lines_of_sometimes_too(self):
         self.scenario("a", "apps: {job: {sometimes: ^seen, recovery-check: false}}\nuntil: 1s")

@@ -312,6 +312,9 @@ int64_t journal_first_fault_ns(const struct journal *journal);
  * next caveat. */
 struct caveat *journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
                                   size_t count);
+/* Adds a caveat about this line of the scenario; 0: about none. The text is copied. */
+struct caveat *journal_add_caveat_at(struct journal *journal, enum caveat_kind kind, int line,
+                                     const char *text);
 size_t journal_add_op(struct journal *journal, struct op op);
 void journal_end_op(struct journal *journal, size_t index, enum load_outcome outcome,
                     const char *result);

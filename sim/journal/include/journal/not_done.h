@@ -11,6 +11,7 @@ struct journal;
 
 enum not_done_kind {
     NOT_DONE_DROPPED,     /* a flag or setting that the server or platform lacks */
+    NOT_DONE_REPLACED,    /* an address or path of a configuration, for which a run has its own */
     NOT_DONE_NOT_DRAWN,   /* random faults that the platform lacks */
     NOT_DONE_RENAMED,     /* a flag that the server got in another spelling */
     NOT_DONE_LIMITED,     /* held back by a limit that the manual describes, as the disk budget */

@@ -67,6 +67,9 @@ struct run_options {
     /* value of each byte in new memory of nodes, to find reads of uninitialised memory; -1: the
      * memory stays as it is */
     int memory_fill;
+    /* A gap makes this run undecided. Otherwise the caller decides over several runs, or only looks
+     * for a failure. */
+    bool stands_alone;
     bool needs_only_first_failure; /* the run does not continue after a broken invariant of Raft */
     bool record;          /* true: record causes and states, for the failure page and for replay */
     bool keeps_trace;     /* with `record`: run_store can store the run without repeating it */

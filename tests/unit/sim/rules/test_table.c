@@ -40,7 +40,7 @@ static void test_no_id_is_the_fingerprint_of_another_rule(void **state)
     }
 }
 
-static void test_each_excuse_has_a_rule_and_each_caveat_an_excuse(void **state)
+static void test_each_excuse_has_a_rule_and_each_note_an_excuse(void **state)
 {
     /* These come from preconditions, from what was not done or read, from accepted failures, from
      * the real machine, and from probes whose kills break no rule. */
@@ -59,7 +59,8 @@ static void test_each_excuse_has_a_rule_and_each_caveat_an_excuse(void **state)
         printed[exemption_at(i)->caveat] |= exemption_at(i)->has_caveat;
     }
     for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
-        assert_string_equal(printed[kind] ? "" : caveat_name(kind), "");
+        const bool is_note = caveat_class(kind) == CLASS_NOTE;
+        assert_string_equal(printed[kind] || !is_note ? "" : caveat_name(kind), "");
     }
 }
 
@@ -161,7 +162,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_ids_are_unique_and_find_their_own_row),
         cmocka_unit_test(test_no_id_is_the_fingerprint_of_another_rule),
-        cmocka_unit_test(test_each_excuse_has_a_rule_and_each_caveat_an_excuse),
+        cmocka_unit_test(test_each_excuse_has_a_rule_and_each_note_an_excuse),
         cmocka_unit_test(test_texts_fit_into_one_cell_of_the_manual),
         cmocka_unit_test(test_a_fingerprint_finds_the_rules_that_can_give_it),
         cmocka_unit_test(test_a_bug_affects_each_release_line_until_its_own_fix),

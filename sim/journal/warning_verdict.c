@@ -1,0 +1,188 @@
+#include "journal/warning_verdict.h"
+
+#include "base/each.h"
+#include "base/text.h"
+#include "journal/accepted.h"
+#include "journal/rule_results.h"
+#include "scenario/recording.h"
+
+#define LISTED_MAX 4 /* gaps of one case */
+
+/* The gaps of several runs ----------------------------------------------------------------------*/
+
+bool gaps_are_pooled(const struct scenario *s)
+{
+    bool may_give_up = false;
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        may_give_up |= action_has_failpoint(a) && a->failpoint.within_ns != 0;
+    }
+    return s->sweep.point > 0 || (s->rounds.cases > 0 && may_give_up);
+}
+
+static void pack_gap(const struct caveat *caveat, struct buf *out)
+{
+    struct slice text = slice_str(caveat->text);
+    const char *remedy = caveat_remedy(caveat->kind);
+    if (caveat->line != 0) {
+        (void)slice_cut(&text, ':');
+    }
+    buf_printf(out, "%d", caveat->line);
+    while (text.len > 0) {
+        buf_add_str(out, " ");
+        text_printable(out, text_trim(slice_cut(&text, '\n')));
+    }
+    buf_printf(out, "%s%s\n", *remedy != '\0' ? "; " : "", remedy);
+}
+
+/* The first line says whether the run is complete. The others have a line number and a text. */
+void gaps_pack(const struct journal *journal, struct buf *out)
+{
+    const bool needs_all = scenario_is_shrunk(journal->given) || gaps_are_pooled(journal->given);
+    const size_t mark = out->len;
+    buf_add_str(out, "+\n");
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (caveat_class(caveat->kind) != CLASS_GAP) {
+            continue;
+        }
+        pack_gap(caveat, out);
+        if (needs_all) {
+            out->ptr[mark] = '-';
+        }
+    }
+}
+
+struct gap_count *gap_sums_entry(struct gap_sums *sums, uint64_t line, struct slice text,
+                                 struct mem *mem)
+{
+    for (size_t i = 0; i < sums->list.count; i++) {
+        if (sums->list.items[i].line == line && slice_eq_str(text, sums->list.items[i].text)) {
+            return &sums->list.items[i];
+        }
+    }
+    struct gap_count *gap = ARRAY_PUSH(mem, sums->list);
+    *gap = (struct gap_count){line, text_copy_slice(mem, text), 0};
+    return gap;
+}
+
+void gap_sums_add(struct gap_sums *sums, struct slice packed, bool has_failed, struct mem *mem)
+{
+    sums->runs++;
+    if (has_failed) {
+        return;
+    }
+    sums->incomplete += slice_eq_str(slice_cut(&packed, '\n'), "-");
+    while (packed.len > 0) {
+        struct slice text = slice_cut(&packed, '\n');
+        uint64_t line = 0;
+        if (slice_to_u64(slice_cut(&text, ' '), &line) == 0) {
+            gap_sums_entry(sums, line, text, mem)->runs++;
+        }
+    }
+}
+
+/* Returns the first gap that all runs have, or NULL. */
+static const struct gap_count *common_gap(const struct gap_sums *sums)
+{
+    ARRAY_EACH (gap, sums->list) {
+        if (gap->runs >= sums->runs) {
+            return gap;
+        }
+    }
+    return NULL;
+}
+
+enum verdict gap_sums_verdict(const struct gap_sums *sums)
+{
+    const bool has_no_complete_run = sums->list.count > 0 && sums->incomplete == sums->runs;
+    return has_no_complete_run || common_gap(sums) != NULL ? VERDICT_UNDECIDED : VERDICT_PASS;
+}
+
+uint64_t gap_sums_line(const struct gap_sums *sums)
+{
+    const struct gap_count *gap = common_gap(sums);
+    return gap != NULL ? gap->line : sums->list.items[0].line;
+}
+
+void gap_sums_write(const struct gap_sums *sums, struct buf *out)
+{
+    const bool is_scattered = common_gap(sums) == NULL;
+    size_t count = 0;
+    ARRAY_EACH (gap, sums->list) {
+        if ((!is_scattered && gap->runs < sums->runs) || ++count > LISTED_MAX) {
+            continue;
+        }
+        buf_add_str(out, count > 1 ? "\n" : "");
+        if (is_scattered) {
+            buf_printf(out, "in %llu run%s, ", (unsigned long long)gap->runs,
+                       text_plural(gap->runs));
+        }
+        if (gap->line > 0) {
+            buf_printf(out, "line %llu: ", (unsigned long long)gap->line);
+        }
+        buf_add_str(out, gap->text);
+    }
+    if (count > LISTED_MAX) {
+        buf_printf(out, "\nand %zu more", count - LISTED_MAX);
+    }
+}
+
+void gap_sums_fini(struct gap_sums *sums, struct mem *mem)
+{
+    ARRAY_EACH (gap, sums->list) {
+        mem_free(mem, gap->text);
+    }
+    mem_free(mem, sums->list.items);
+}
+
+/* One run ---------------------------------------------------------------------------------------*/
+
+/* True if the program ran without something that it needs, so that a flaw may not be its own. */
+static bool lacks_environment(const struct journal *journal)
+{
+    return rule_has_failed(journal, RULE_SIMULATOR_ABLE) ||
+           rule_has_failed(journal, RULE_SIMULATOR_LACKS) ||
+           rule_has_failed(journal, RULE_POD_MANIFEST);
+}
+
+/* Adds one failure for all flaws of this kind. */
+static void fail_for_flaws(struct journal *journal, enum caveat_kind kind)
+{
+    struct buf text = {.mem = journal->mem};
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (caveat->kind == kind) {
+            buf_printf(&text, "%s%s", text.len > 0 ? "\n" : "", caveat->text);
+        }
+    }
+    if (text.len > 0) {
+        rule_broken(journal, RULE_NO_FLAW,
+                    (struct breach){.text = buf_cstr(&text), .name = caveat_name(kind)});
+    }
+}
+
+static void fail_for_gaps(struct journal *journal)
+{
+    struct buf packed = {.mem = journal->mem};
+    struct buf text = {.mem = journal->mem};
+    struct gap_sums sums = {0};
+    gaps_pack(journal, &packed);
+    gap_sums_add(&sums, buf_slice(&packed), journal_worst_failure(journal) != NULL, journal->mem);
+    if (gap_sums_verdict(&sums) == VERDICT_UNDECIDED) {
+        buf_add_str(&text, "the run has not tested all that it was asked to\n");
+        gap_sums_write(&sums, &text);
+        rule_broken(journal, RULE_NO_GAP, (struct breach){.text = buf_cstr(&text)});
+    }
+}
+
+void journal_conclude(struct journal *journal)
+{
+    for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT && !lacks_environment(journal); kind++) {
+        if (caveat_class(kind) == CLASS_FLAW) {
+            fail_for_flaws(journal, kind);
+        }
+    }
+    journal_accept_failures(journal);
+    if (journal->options.stands_alone && !journal->cut_short) {
+        fail_for_gaps(journal);
+    }
+}

@@ -8,7 +8,7 @@ leader: n1
 load:
   - {clients: 20, mix: {put: 0, lease: 1}}
 timeline:
-  - {every: 5s, link: members <-> members, delay: 1400ms..1500ms, clients: true, for: 1s}
+  - {every: 5s, link: members <-> members, delay: 1400ms..1500ms, clients: true, for: 2500ms}
 until: 20s
 expect:
   - {at: end, ops-ok: ">= 20"}

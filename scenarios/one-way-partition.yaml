@@ -10,6 +10,7 @@ vary:
     deaf: {cut: other-members -> n1}
 leader: n1
 probe: {put: 500ms, get: 500ms}
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 2s, partition: "${cut}", for: 15s, as: cut}
   - {when: role(n1) != leader, within: 5s}

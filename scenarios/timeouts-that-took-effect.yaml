@@ -8,7 +8,7 @@ flags: {election-timeout: 10000, heartbeat-interval: 500}
 leader: n1
 timeline:
   - {at: 1s, ctl: put x old, expect: ok}
-  - {at: 2s, partition: {isolate: n1}, keep: clients, for: 7s, as: cut}
+  - {at: 2s, partition: {isolate: n1}, keep: clients, for: 6s, as: cut}
   - {after: cut, ctl: put x new, via: n1, expect: {error: context deadline exceeded, outcome: unknown, took: 4.9s..5.1s}}
   - {after: cut.end + 3s, ctl: get x, via: n2, expect: {stdout: "x\nnew\n"}}
 until: 15s

@@ -11,8 +11,8 @@ flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 2}
 timeline:
   - {at: 0s, partition: {isolate: n3}, as: cut}
   - {after: 10ms, calls: {Put: {key: a}, times: 30}, via: n1}
-  - {after: 100ms, link: n3 <-> all, reset: true, for: 1ms}
-  - {after: 5ms, heal: cut}
+  - {after: 100ms, heal: cut}
+  - {link: n3 <-> all, reset: true, for: 1ms}
   - {disk: {member: n3, names: 100%}, for: 1s}
   - {after: 500ms, power-off: n3, for: 100ms}
 until: 4s

@@ -12,6 +12,6 @@ timeline:
   - {at: 10ms, calls: {Put: {key: a}, times: 25}, via: n1}
   - {at: 500ms, partition: {isolate: n3}, for: 500ms}
   - {at: 510ms, calls: {Put: {key: b}, times: 60}, via: n1}
-  - {at: 990ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {at: 1001ms, link: n3 <-> all, reset: true, for: 1ms}
   - {after: held.end + 500ms, crash: n3, for: 100ms}
 until: 4s

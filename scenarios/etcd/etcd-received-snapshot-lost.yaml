@@ -12,5 +12,5 @@ flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 2}
 timeline:
   - {at: 0s, partition: {isolate: n3}, for: 300ms}
   - {at: 10ms, calls: {Put: {key: a}, times: 30}, via: n1}
-  - {at: 290ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {at: 301ms, link: n3 <-> all, reset: true, for: 1ms}
 until: 2s

@@ -12,7 +12,7 @@ load: {mix: {random-edges: 1}, timeout: 300ms, endpoints: [n1, n2, n3, n4]}
 timeline:
   - {at: 500ms, partition: {isolate: n3}, keep: clients, for: 4500ms}
   - {at: 3500ms, crash: [n1, n2], for: 10ms}   # a restart drops the entries before a snapshot
-  - {at: 4980ms, link: n3 <-> all, reset: true, for: 1ms}   # drops the entries that wait in the connection
+  - {at: 5001ms, link: n3 <-> all, reset: true, for: 1ms}   # drops the entries that wait in the connection
   - {at: 9s, crash: all, for: 10ms}
   - {at: 12s}
 reaches:

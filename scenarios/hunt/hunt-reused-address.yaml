@@ -8,7 +8,7 @@ vary:
 members: [n1, n2, n3, n4]
 leader: n1
 flags: {heartbeat-interval: 60, election-timeout: 300, strict-reconfig-check: false, snapshot-count: 4,
-        experimental-initial-corrupt-check: true}
+        experimental-initial-corrupt-check: true, pre-vote: true}
 timeline:
   - {at: 0s, calls: {Put: {key: a}, times: 3}}
   - {at: 200ms, stop: n2}

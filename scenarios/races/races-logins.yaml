@@ -11,7 +11,7 @@ timeline:
   - {at: 900ms, partition: {isolate: n3}, keep: clients, for: 700ms}
   - {at: 910ms, calls: {Put: {key: filler}, times: 12, at-once: 4, timeout: 300ms}, via: n1}
   - {at: 1500ms, crash: [n1, n2], for: 10ms}   # a restart drops the entries before a snapshot
-  - {at: 1580ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {at: 1601ms, link: n3 <-> all, reset: true, for: 1ms}
 nemesis:
   crash: {mean-every: 4s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 200ms, for: 2s..3s, kinds: [authentication, users]}

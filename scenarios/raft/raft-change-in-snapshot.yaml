@@ -14,8 +14,8 @@ timeline:
   - {ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n1, expect: ok}
   - {calls: {Put: {key: a}, times: 20}, via: n1}
   - {crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
-  - {after: 10ms, link: n3 <-> all, reset: true, for: 1ms}
-  - {after: 5ms, heal: cut}
+  - {after: 10ms, heal: cut}
+  - {link: n3 <-> all, reset: true, for: 1ms}
   - {after: 1s, calls: {Put: {key: a}, times: 10, timeout: 200ms}}
   - {calls: {Range: {key: a, range_end: z}, timeout: 200ms}, via: n3}   # before a restart rebuilds its state
   - {after: 200ms, crash: n3, for: 5ms, as: restart}

@@ -6,7 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150}
+flags: {heartbeat-interval: 30, election-timeout: 150, pre-vote: true}
 timeline:
   - {at: 0s, ctl: put a 1, expect: ok}
   - {at: 50ms, link: "n1 -> n2, n3", messages: append, loss: 100%, for: 150ms}

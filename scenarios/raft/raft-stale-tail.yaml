@@ -12,7 +12,7 @@ timeline:
   - {at: 50ms, partition: {isolate: n1}, keep: clients, for: 850ms}
   - {at: 60ms, calls: {Put: {key: a, value: old}, times: 12, at-once: 12, timeout: 200ms}, via: n1}
   - {at: 700ms, calls: {Put: {key: b, value: new}, times: 2, timeout: 100ms}, via: n2}
-  - {at: 890ms, link: n1 <-> all, reset: true, for: 1ms}
+  - {at: 901ms, link: n1 <-> all, reset: true, for: 1ms}
   - {at: 895ms, link: all -> n1, messages: append, loss: 100%, for: 50ms..250ms}
   - {at: 1300ms, transfer: n2}
   - {at: 1500ms, partition: {isolate: n3}, for: 200ms}

@@ -22,8 +22,8 @@ timeline:
   - {ctl: "member add n5 --learner --peer-urls=${n5.peer}", via: n1, expect: ok}
   - {calls: {Put: {key: d}, times: 10}, via: n1}
   - {after: 300ms, crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
-  - {after: 700ms, link: "n3 <-> n1, n2", reset: true, for: 1ms}
-  - {after: 5ms, heal: cut}
+  - {after: 700ms, heal: cut}
+  - {link: "n3 <-> n1, n2", reset: true, for: 1ms}
   - {after: 2s, transfer: n3}
   - {after: 100ms, calls: [{LeaseRevoke: {ID: 8}, timeout: 300ms}, {Put: {key: e}, timeout: 300ms}], via: n3}
   - {start: n5}

@@ -10,7 +10,7 @@ load: {clients: 2, mix: {put: 1, get: 1}, keys: 1, rate: 15/s open, timeout: 200
 timeline:
   - {at: 0s, ctl: "member add n4 --peer-urls=${n4.peer}", expect: ok}
   - {after: 1ms, partition: {isolate: follower}, keep: clients, for: 300ms}
-  - {at: 800ms, crash: leader, for: 300ms..500ms}
+  - {at: 800ms, when: leader != none, within: 1s, crash: leader, for: 300ms..500ms}
   - {at: 2s, partition: {isolate: follower}, keep: clients, for: 300ms}
   - {at: 1950ms, ctl: "member remove ${n4.id} --command-timeout=1s"}
   - {at: 2600ms, partition: {isolate: leader}, for: 1s}

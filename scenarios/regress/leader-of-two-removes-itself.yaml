@@ -6,6 +6,7 @@ about: |
   running until the other one has applied the removal.
 members: [n1, n2]
 leader: n1
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 5s, link: n2 -> n1, delay: 300ms..300ms, for: 2s}
   - {at: 6s, ctl: "member remove ${n1.id}", via: n1, expect: {contains: removed from cluster}}

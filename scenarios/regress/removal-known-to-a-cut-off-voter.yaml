@@ -7,6 +7,7 @@ about: |
 from: {seed: 1}
 members: [n1, n2, n3, n4, n5, n6]
 leader: n5
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 1s, link: "n1, n2, n4, n6 -> n5", delay: 200ms}
   - {at: 1.9s, crash: n3, for: 1s}

@@ -6,6 +6,7 @@ about: |
   removed member may not stop when the learner refuses it.
 members: [n1, n2]
 leader: n1
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 1s, ctl: "member add n3 --learner --peer-urls=${n3.peer}", via: n1, expect: ok}
   - {at: 2s, start: n3}

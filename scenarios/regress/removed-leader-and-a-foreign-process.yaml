@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3, n4]
 flags: {strict-reconfig-check: false}
 leader: n1
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 1s, power-off: n4}
   - {at: 2s, start: {member: n4, dir: foreign}}

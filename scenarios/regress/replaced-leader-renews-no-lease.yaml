@@ -5,6 +5,7 @@ about: |
   leader. The old one does not know that it was replaced, and must not renew the lease.
 members: [n1, n2, n3]
 leader: n1
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 1s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}], via: [n1], expect: ok}
   - {at: 2000ms, ctl: lease keep-alive --once 7, via: [n1], expect: ok}

@@ -12,7 +12,7 @@ leader: n1
 load: {endpoints: [n1], mix: {put: 1}, keys: {count: 100}, values: 1KiB, rate: 50/s open}
 timeline:
   - {at: 0s, crash: n3, for: 2s}
-  - {at: 1s, link: n1 -> n3, delay: 200ms, for: 2s}
+  - {at: 1s, link: n1 -> n3, delay: 200ms, for: 2500ms}
   - {at: 3s, crash: n1}
   - {at: 7s, ctl: put a 1, via: n3, expect: ok}
   - {at: 8s, ctl: --command-timeout=1s defrag, via: n3, expect: ok}

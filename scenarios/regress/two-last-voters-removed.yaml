@@ -5,6 +5,7 @@ about: |
   of the leadership. The leader must not append it when it has become the only voter.
 members: [n1, n2]
 leader: n1
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 7s, link: n2 -> n1, delay: 100ms, for: 3s}
   - {at: 8s, ctl: "member remove ${n2.id}", via: [n1], expect: ok}

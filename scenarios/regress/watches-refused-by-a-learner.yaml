@@ -10,3 +10,5 @@ timeline:
   - {at: 0s, ctl: "member add n2 --peer-urls=${n2.peer} --learner", as: added}
   - {after: added + 100ms, start: n2}
 until: 6s
+expect:
+  - {at: end, served: {load-1: 0%}}

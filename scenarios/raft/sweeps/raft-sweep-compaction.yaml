@@ -12,7 +12,7 @@ members: [n1, n2, n3]
 leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 1000, strict-reconfig-check: false,
-        experimental-compaction-batch-limit: 8}
+        experimental-compaction-batch-limit: 8, pre-vote: true}
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}, times: 10}, via: n1}
   - {calls: {DeleteRange: {key: a}}, via: n1}

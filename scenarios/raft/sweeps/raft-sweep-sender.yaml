@@ -14,7 +14,7 @@ vary:
 members: [n1, n2, n3]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8, strict-reconfig-check: false}
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8, strict-reconfig-check: false, pre-vote: true}
 timeline:
   - {at: 0s, calls: [{Put: {key: a, value: old}}, {Put: {key: deleted}}], via: n3}
   - {link: all <-> n3, messages: all, loss: 100%, as: cut}

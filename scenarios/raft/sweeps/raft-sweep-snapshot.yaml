@@ -11,7 +11,7 @@ sweep: point
 members: [n1, n2, n3]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 30, strict-reconfig-check: false}
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 30, strict-reconfig-check: false, pre-vote: true}
 timeline:
   - {at: 0s, calls: [{Put: {key: b}}, {Put: {key: a, value: {bytes: 3000}}, times: 9}], via: n1}
   - {calls: [{LeaseGrant: {ID: 7, TTL: 1}}, {Put: {key: l, lease: 7}}], via: n1}   # expires in `commands`

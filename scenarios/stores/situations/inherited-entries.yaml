@@ -8,6 +8,7 @@ load:
   - {name: once, clients: 2, mix: {put: 1}, rate: 6/s, keys: {count: 100000}, timeout: 1s}
   - {name: register, clients: 3, mix: {put: 1, get: 2}, rate: 5/s, keys: {count: 1}, timeout: 1s}
 probe: {put: 1s}
+machines: {tcp-backoff: false}   # a deposed leader is back for the next election
 timeline:
   - {at: 1s, link: followers -> leader, hang: true, for: 300ms..600ms}
   - {at: 1300ms, partition: {isolate: leader}, keep: clients, for: 2s..5s}

@@ -36,8 +36,10 @@ void added_flags_read_help(struct target *target, const char *help)
 /* Without a default in the help, it is that of the version's releases. */
 static struct slice default_of(const struct target *server, enum added_flag flag)
 {
-    static const char *const of_3_4[ADDED_FLAGS] = {"false", "capnslog", "10"};
-    static const char *const of_later[ADDED_FLAGS] = {"true", "zap", "10"};
+    static const char *const of_3_4[ADDED_FLAGS] = {
+        [ADDED_LOGGER] = "capnslog", [ADDED_BCRYPT_COST] = "10"};
+    static const char *const of_later[ADDED_FLAGS] = {
+        [ADDED_LOGGER] = "zap", [ADDED_BCRYPT_COST] = "10"};
     char start[32];
     fmt(start, sizeof(start), "\n=%s=", added_flag_rows[flag].name);
     const char *line = server->tried != NULL ? strstr(buf_cstr(server->tried), start) : NULL;
@@ -68,8 +70,8 @@ static bool is_set_by_scenario(const struct scenario *s, enum added_flag flag)
 
 static bool is_passed(const struct target *target, const struct scenario *s, enum added_flag flag)
 {
-    const bool is_needed =
-        flag == ADDED_BCRYPT_COST ? s != NULL && s->audit == AUDIT_FULL : target->etcd;
+    const bool is_needed = (flag == ADDED_LOGGER && target->etcd) ||
+                           (flag == ADDED_BCRYPT_COST && s != NULL && s->audit == AUDIT_FULL);
     return is_needed && !has_flag(&target->flags, flag) &&
            (s == NULL || !is_set_by_scenario(s, flag));
 }

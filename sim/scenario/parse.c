@@ -19,9 +19,7 @@ static void read_version(struct parser *p, void *into, const struct tree *t)
     if (!value_text(p, t, "`version`", &text)) {
         return;
     }
-    if (strcmp(text, "1") == 0 || strcmp(text, "2") == 0) {
-        p->s->version = (unsigned)(text[0] - '0');
-    } else {
+    if (strcmp(text, "1") != 0 && strcmp(text, "2") != 0) {
         diagnostic_add(p->m, t->at, "version %s of the language is unknown here; the newest is %d",
                        text, SCENARIO_VERSION);
     }
@@ -274,9 +272,7 @@ static void read_known_stalls(struct parser *p, void *into, const struct tree *t
 }
 
 static const struct key_rule root_keys[] = {
-    {"version", read_version, "1..2",
-     "Version of the scenario format; with 2, `tcp-backoff` is on by default, and a `delay` holds "
-     "no packet beyond its end"},
+    {"version", read_version, "1..2", "Version of the scenario format; 1 means the same as 2"},
     {"scenario", read_name, "text",
      "Name of the scenario, used in run IDs and file names; one word"},
     {"about", read_about, "text", "Description of what the scenario tests"},
@@ -373,11 +369,9 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     const struct map_role role = {.what = "a scenario", .kind = MAP_SCENARIO};
     const struct position top = root->at;
     p->s->root = root;
+    p->s->tcp_backoff = true;
     if (!MAP_READ_AS(p, root, role, root_keys, NULL)) {
         return;
-    }
-    if (!p->s->tcp_backoff_given) {
-        p->s->tcp_backoff = p->s->version >= 2;
     }
     runbook_complete(p);
     const struct tree *members = tree_get(root, "members");

@@ -111,8 +111,7 @@ static const struct key_rule machines_keys[] = {
     {"file-system", read_file_system, "=ext4 | =xfs",
      "File system of simulated etcd members, applications and stores; default: the seed picks one"},
     {"tcp-backoff", read_tcp_backoff, "bool",
-     "After a partition heals, connections wait for the next TCP retransmission; default: "
-     "true, and with `version: 1` false"},
+     "After a partition heals, connections wait for the next TCP retransmission; default: true"},
 };
 
 void machines_read(struct parser *p, void *into, const struct tree *t)

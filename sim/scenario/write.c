@@ -243,7 +243,7 @@ static void add_settings(const struct scenario *s, struct buf *out)
 {
     bool probes = false;
     bool times = s->latency_max_ns != 0 || s->sync_max_ns != 0;
-    bool backoff = s->tcp_backoff_given || s->tcp_backoff != (s->version >= 2);
+    bool backoff = s->tcp_backoff_given || !s->tcp_backoff;
     if (times || backoff || s->file_system != FILE_SYSTEM_BY_SEED) {
         buf_add_str(out, "machines: {");
         if (s->file_system != FILE_SYSTEM_BY_SEED) {
@@ -554,7 +554,7 @@ static void write_runbook(const struct scenario *s, struct buf *out)
 static void write_before_steps(const struct scenario *s, struct buf *out)
 {
     size_t placed = s->listed_count;
-    buf_printf(out, "version: %u\nscenario: %s\n", s->version, s->name);
+    buf_printf(out, "version: %d\nscenario: %s\n", SCENARIO_VERSION, s->name);
     if (*s->about != '\0') {
         buf_add_str(out, "about: ");
         write_text(out, s->about);

@@ -20,7 +20,7 @@ def seconds(build: str, flags: str, rate: int, delay: int) -> float:
     """Returns the simulated time from the follower's start until it is fewer than 5 entries behind."""
     with tempfile.TemporaryDirectory() as folder:
         with open(os.path.join(folder, "narrow.yaml"), "w") as file:
-            file.write(f"""version: 1
+            file.write(f"""version: 2
 scenario: narrow
 members: [n1, n2, n3]
 leader: n1

@@ -41,7 +41,7 @@ Result = collections.namedtuple("Result", "served outage")  # in percent and sec
 
 def scenario(faults, load):
     steps = "".join(f"  - {{at: 2s, {fault}}}\n" for fault in faults)
-    return f"""version: 1
+    return f"""version: 2
 scenario: degraded
 members: [n1, n2, n3]
 leader: n1

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: failover
 about: The leader crashes. `./dev bench` compares the figures of the simulator with those of real processes.
 members: [n1, n2, n3]

@@ -13,7 +13,7 @@ import tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SEEDS = 16
-CAMPAIGN = """version: 1
+CAMPAIGN = """version: 2
 scenario: slow-start
 members: 3
 apps: {writer: {ready: "%s"}}
@@ -22,7 +22,7 @@ timeline:
   - {at: 6s, crash: leader, for: 1s..3s}
 until: 15s
 """
-SWEEP = """version: 1
+SWEEP = """version: 2
 scenario: defrag
 members: 3
 load: {rate: 20/s}
@@ -31,7 +31,7 @@ timeline:
 until: 5s
 """
 # About one seed in ten picks a pause that is too long. Only for such a rare failure does blame continue runs.
-RARE_FAILURE = """version: 1
+RARE_FAILURE = """version: 2
 scenario: long-pause
 members: 3
 load: {rate: 20/s}

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import tempfile
 
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: growth
 members: 3
 load: {clients: 4, mix: {%s: 1}, rate: 4/s open}

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: mix
 about: |
   The fixed mix that the benchmark of the simulator measures: 60 s with about 300 requests and 20 faults.

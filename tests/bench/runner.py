@@ -6,7 +6,7 @@ import subprocess
 import sys
 import tempfile
 
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: overhead
 members: [n1, n2, n3]
 load: {clients: 4, rate: %d/s}

@@ -28,7 +28,7 @@ CONDITIONS = {
 
 
 def scenario(fault: str, leader_crashes: bool) -> str:
-    return f"""version: 1
+    return f"""version: 2
 scenario: snapshot
 members: [n1, n2, n3]
 leader: n1

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: three-sites
 about: Three sites without faults. docs/concepts/measurements.md compares the latencies of the simulator with those of real processes.
 members: [n1, n2, n3]

@@ -11,7 +11,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from browser import Browser
 
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: many-calls
 members: [n1, n2, n3]
 load: {clients: 8, mix: {put: 1, get: 1}, rate: 2000/s, keys: {count: 100}}

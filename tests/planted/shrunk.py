@@ -9,7 +9,7 @@ import tempfile
 correct, broken = (str(pathlib.Path(path).resolve()) for path in sys.argv[1:])
 with tempfile.TemporaryDirectory() as folder:
     pathlib.Path(folder, "s.yaml").write_text(
-        "version: 1\nscenario: s\nmembers: 3\nuntil: 10s\nnemesis: {crash: {mean-every: 3s, for: 100ms}}\n"
+        "version: 2\nscenario: s\nmembers: 3\nuntil: 10s\nnemesis: {crash: {mean-every: 3s, for: 100ms}}\n"
         "load: {clients: 2, mix: {random-txn: 5, random-put: 3, random-lease: 1}, keys: 3, rate: 60/s open}\n")
     shrunk = json.loads(subprocess.run([broken, "shrink", "s.yaml", "--jobs", "1", "--json", "-o", "small.yaml"],
                                        cwd=folder, check=True, stdout=subprocess.PIPE).stdout)

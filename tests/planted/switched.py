@@ -67,7 +67,7 @@ RESTORE = steps(
     "--initial-advertise-peer-urls ${n1.peer} --initial-cluster-token new --bump-revision 1000 --mark-compacted'",
     "start: {member: n1, data: new, flags: {wal-dir: log}}", "after: 3s, ctl: get a --rev 2", "ctl: get a")
 # A restore looks for an unknown host for 30s.
-RESTORE = f"version: 1\nscenario: s\nmembers: 3\nuntil: 40s\n{RESTORE}"
+RESTORE = f"version: 2\nscenario: s\nmembers: 3\nuntil: 40s\n{RESTORE}"
 OPTIONS = {
     "bump-revision": (RESTORE, "epoch/restore"),
     "mark-compacted": (RESTORE, "linearizability/wrong-error"),
@@ -83,7 +83,7 @@ EXCUSES = {
     "disk-fault": PUTS + steps("disk: {member: n3, fail: {op: sync}}, for: 1s"),
     "removed-at-start": steps("ctl: 'member remove ${n3.id}'"),
     # The restored cluster has the ID of n3, which n4 of the old one knows as removed.
-    "removal-unknown": "version: 1\nscenario: s\nmembers: 4\nuntil: 15s\nsettle: none\n" + steps(
+    "removal-unknown": "version: 2\nscenario: s\nmembers: 4\nuntil: 15s\nsettle: none\n" + steps(
         "crash: n3", "at: 3s, ctl: 'member remove ${n3.id}'",
         *(f"host: {n}, ctl: '{command}'" for n in ("n1", "n2") for command in (
             "snapshot save b --endpoints ${n1.client}",
@@ -97,7 +97,7 @@ class Switched(unittest.TestCase):
     def check(self, bug, text, fingerprint, harmless=""):
         """Returns the run without the bug."""
         if not text.startswith("version"):
-            text = f"version: 1\nscenario: s\nmembers: 3\nleader: n1\nuntil: 15s\n{text}"
+            text = f"version: 2\nscenario: s\nmembers: 3\nleader: n1\nuntil: 15s\n{text}"
         with tempfile.TemporaryDirectory() as folder:
             pathlib.Path(folder, "s.yaml").write_text(text)
             sound, planted = (json.loads(subprocess.run([PROGRAM, "run", "s.yaml", "--json"], cwd=folder, stdout=subprocess.PIPE,

@@ -80,7 +80,7 @@ class Coverage(unittest.TestCase):
         self.assertEqual((score.executed, score.not_found, len(score.missed) + len(score.newer)), ([], [], 60))
 
     def test_runs_without_a_logged_block_are_an_error(self):
-        for text in "version: 1\nscenario: s\nmembers: 1\nboot: quick\nuntil: 100ms\n", "invalid\n":
+        for text in "version: 2\nscenario: s\nmembers: 1\nboot: quick\nuntil: 100ms\n", "invalid\n":
             options = argparse.Namespace(scenario=self.write("s.yaml", text), first_seed=1, seconds=0.001, runs=None, build=BUILD)
             with self.assertRaisesRegex(ValueError, "has logged a block"):
                 etcd_coverage.measure(options, shutil.which("etcd"))

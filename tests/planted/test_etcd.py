@@ -19,7 +19,7 @@ BUILD = pathlib.Path(sys.argv.pop(1)).resolve().parents[1]
 # These trigger within the first runs, whatever the seeds draw. The model of Raft has to name their cause.
 RULES = {"vote-not-synced": "durable: true", "response-before-fsync": "durable: true", "heartbeat-commits-tail": "commit: heartbeat"}
 # n3 installs a snapshot, and no client writes afterwards. etcd 3.4 drops entries only at a restart.
-IDLE_SNAPSHOT = """version: 1
+IDLE_SNAPSHOT = """version: 2
 scenario: idle
 members: [n1, n2, n3]
 leader: n1

@@ -4,7 +4,7 @@
 #include "unit/sim/cmd/program.h"
 
 #define CUT_OFF                                                                                 \
-    "version: 1\nscenario: stale-reads\nmembers: [n1, n2, n3]\nprobe: {put: 10ms, get: 10ms}\n" \
+    "version: 2\nscenario: stale-reads\nmembers: [n1, n2, n3]\nprobe: {put: 10ms, get: 10ms}\n" \
     "timeline:\n  - {at: 2s, partition: {isolate: leader}, keep: clients, for: 6s}\n"           \
     "until: 10s\nsettle: none\n"
 

@@ -44,10 +44,10 @@ class BaseCase(unittest.TestCase):
     def read(self, name):
         return (self.dir / name).read_text()
 
-    def write_scenario(self, keys, *steps, name="s", version=2):
+    def write_scenario(self, keys, *steps, name="s"):
         """Returns the file's name. A step is written without its braces, as in "at: 1s, crash: n1"."""
         timeline = "timeline:\n" * bool(steps) + "".join(f"  - {{{step}}}\n" for step in steps)
-        return self.write(f"{name}.yaml", f"version: {version}\nscenario: {name}\n{keys}\n{timeline}")
+        return self.write(f"{name}.yaml", f"version: 2\nscenario: {name}\n{keys}\n{timeline}")
 
     def process(self, command, code=None, or_code=None, **how):
         """Returns the finished process. Unless `code` is None, it must have exited with `code` or `or_code`."""

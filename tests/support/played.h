@@ -4,7 +4,7 @@
 
 #include "told.h"
 
-#define HEAD "version: 1\nscenario: t\n"
+#define HEAD "version: 2\nscenario: t\n"
 
 static inline void play_to(struct fixture *f, const char *text, enum verdict verdict)
 {

@@ -1,7 +1,6 @@
 /* Finds groups of `load` that a working cluster has never served. The other rules accept each of
  * their refusals if it is right, as it is for a client that does not log in. But whatever the
- * scenario needed their requests for has not happened. Version 1 of the scenario language did not
- * ask for an expectation if that is intended, so such files get only a warning. */
+ * scenario needed their requests for has not happened. */
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
@@ -95,14 +94,6 @@ static void fail_group(struct journal *journal, const struct load_spec *load,
     fail_unserved(journal, load->name, load->at, describe_group(journal, load, group), got);
 }
 
-static void warn_about_group(struct journal *journal, const struct load_spec *load,
-                             const struct group_calls *group)
-{
-    const char *text = text_printf(journal->mem, "%s; but %s", describe_group(journal, load, group),
-                                   exemption_at(EXEMPTION_LOAD_OF_VERSION_1)->reason);
-    rule_exempted_as(journal, RULE_KIND_SERVED, EXEMPTION_LOAD_OF_VERSION_1, text, 1);
-}
-
 void check_load_groups(struct journal *journal)
 {
     const struct scenario *s = journal->s;
@@ -117,11 +108,7 @@ void check_load_groups(struct journal *journal)
         if (attempts_may_fail(journal, i)) {
             continue;
         }
-        if (s->version == 1) {
-            if (groups[i].chances > 0) {
-                warn_about_group(journal, &s->loads[i], &groups[i]);
-            }
-        } else if (!is_drawn && groups[i].chances >= REQUEST_CHANCES) {
+        if (!is_drawn && groups[i].chances >= REQUEST_CHANCES) {
             fail_group(journal, &s->loads[i], &groups[i]);
         } else {
             add_evidence(

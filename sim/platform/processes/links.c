@@ -237,7 +237,5 @@ void links_release(const struct links *links, const struct link_packet *packet, 
     const int64_t skipped_ns = MAX(passage->departure_ns - empty_ns, 0);
     passage->departure_ns -= skipped_ns;
     passage->arrival_ns -= skipped_ns;
-    if (links->releases_delayed) {
-        passage->arrival_ns = MIN(passage->arrival_ns, passage->departure_ns + longest_ns);
-    }
+    passage->arrival_ns = MIN(passage->arrival_ns, passage->departure_ns + longest_ns);
 }

@@ -29,7 +29,6 @@ struct links {
     struct mem *mem;
     ARRAY(struct link_fault) faults;
     struct map distances;
-    bool releases_delayed; /* see links_release */
 };
 
 /* Delays each chunk of the link by a time between low_ns and high_ns, beside its faults. */
@@ -101,8 +100,7 @@ enum link_loss {
 
 /* Returns how many such packets links_packet_fate loses or rejects. */
 enum link_loss links_loss(const struct links *links, const struct link_packet *packet);
-/* Shortens the passage of such a packet to what the faults that are still in force explain. Without
- * `releases_delayed`, it keeps the delays of faults that have ended. */
+/* Shortens the passage of such a packet to what the faults that are still in force explain. */
 void links_release(const struct links *links, const struct link_packet *packet, int64_t now_ns,
                    struct link_passage *passage);
 

@@ -82,7 +82,6 @@ void network_init(struct processes *p)
     p->proxy.dialler = program_dialler;
     p->proxy.look = external_look;
     p->proxy.is_on = is_on;
-    links_of(p)->releases_delayed = p->options.releases_delayed;
     if (!p->options.passes_packets) {
         return;
     }
@@ -172,29 +171,9 @@ void network_fault(struct machine *from, struct machine *to, const char *label,
     update_switch(p);
 }
 
-/* Reports for how much longer Linux would keep a connection silent that has sent something when a
- * partition with this label began. */
-static void report_skipped_silence(struct processes *p, const char *label)
-{
-    const int64_t now_ns = processes_now(p);
-    ARRAY_EACH (f, links_of(p)->faults) {
-        if (f->fault.blocked && (label == NULL || strcmp(label, f->label) == 0) &&
-            machine_at(p, f->from)->server != NULL && machine_at(p, f->to)->server != NULL) {
-            int64_t retry_ns = f->since_ns;
-            for (uint32_t count = 0; retry_ns < now_ns; count++) {
-                retry_ns = tcp_data_retry_ns(retry_ns, TCP_RTO_MIN_NS, count);
-            }
-            p->options.tcp_observer->skipped(p->options.tcp_observer, retry_ns - now_ns);
-        }
-    }
-}
-
 bool network_heal_links(struct platform *platform, const char *label)
 {
     struct processes *p = (struct processes *)platform;
-    if (!p->options.tcp_backoff) {
-        report_skipped_silence(p, label);
-    }
     bool found = links_heal(links_of(p), label);
     proxy_resume(&p->proxy);
     update_switch(p);

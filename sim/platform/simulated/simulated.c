@@ -544,7 +544,6 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     world.memory_fill = options->memory_fill;
     world.disk.file_system = options->file_system;
     world.net.tcp_backoff = options->tcp_backoff;
-    world.net.releases_delayed = options->releases_delayed;
     if (options->latency_max_ns != 0) {
         world.net.latency_max_ns = options->latency_max_ns;
     }

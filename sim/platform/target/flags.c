@@ -170,12 +170,11 @@ bool target_renames(const struct target *target, const struct flag *flag, struct
 const char **target_arguments(const struct target *target, const char *const *args,
                               size_t arg_count, struct mem *mem, size_t *count)
 {
-    const char **own = mem_zalloc(mem, arg_count + 3, sizeof(own[0]));
+    const char **own = mem_zalloc(mem, arg_count + 2, sizeof(own[0]));
     *count = 0;
     own[(*count)++] = kind_of(target);
     if (target->etcd) {
-        /* See scenario/added_flags.h. A later flag overrides these. */
-        own[(*count)++] = "--pre-vote=true";
+        /* See scenario/added_flags.h. A later flag overrides it. */
         own[(*count)++] = "--logger=zap";
     }
     for (size_t i = 1; i < arg_count; i++) {

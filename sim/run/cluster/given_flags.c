@@ -171,8 +171,12 @@ static void add_defaults(struct reading *r)
     (void)set_default(r, "initial-cluster-token", "etcd-cluster");
     (void)set_default(r, "listen-peer-urls", DEFAULT_PEER_URL);
     (void)set_default(r, "listen-client-urls", "http://localhost:2379");
-    const bool has_pre_vote = target_api_minor(server) >= journal->system->pre_vote_since_minor;
-    (void)set_default(r, "pre-vote", has_pre_vote ? "true" : "false");
+    /* The default depends on the version, which the member's next process may not have. */
+    const struct system *system = journal->system;
+    const char *pre_vote = system->flag_default != NULL
+                               ? system->flag_default("pre-vote", target_api_minor(server))
+                               : NULL;
+    (void)set_default(r, "pre-vote", pre_vote != NULL ? pre_vote : "true");
 }
 
 struct flag_list given_flags(struct member *m, const struct member_launch *launch, struct mem *mem)

@@ -20,23 +20,12 @@ struct trait {
     bool (*draw)(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 };
 
-static bool draw_tcp_backoff(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
-{
-    (void)nemesis;
-    (void)rng;
-    if (s->version >= 2) {
-        return false;
-    }
-    s->tcp_backoff = true;
-    return true;
-}
-
 /* Partitions that heal at once leave time for more elections. */
 static bool draw_instant_heal(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     (void)nemesis;
     (void)rng;
-    if (s->version < 2 || s->tcp_backoff_given) {
+    if (s->tcp_backoff_given) {
         return false;
     }
     s->tcp_backoff = false;
@@ -206,7 +195,6 @@ static const struct trait traits[] = {
      .one_in = 10,
      .needs = BIT(HAS_EXTENSIONS),
      .draw = draw_slow_catch_up},
-    {.name = "tcp-backoff", .one_in = 8, .draw = draw_tcp_backoff},
     {.name = "instant-heal", .one_in = 2, .draw = draw_instant_heal},
     {.name = "balancers", .one_in = 4, .needs_grpc = true, .draw = trait_balancers},
     {.name = "retries", .one_in = 10, .needs_grpc = true, .draw = trait_retries},

@@ -37,7 +37,7 @@ static void add_member(const struct member_spec *m, size_t index, struct buf *fi
 
 static void begin_file(const struct scenario *s, struct buf *file)
 {
-    buf_add_str(file, "version: 1\nscenario: added\n");
+    buf_add_str(file, "version: 2\nscenario: added\n");
     if (s->tls != TLS_NOWHERE) {
         buf_printf(file, "tls: %s\n", s->tls == TLS_ALL || s->has_tls_port ? "true" : "members");
     }

@@ -37,7 +37,6 @@ struct platform *real_platform(struct run *run)
         .sync_max_ns = run->s->sync_max_ns,
         .passes_packets = needs_packets(run) && journal_can(run->journal, CAN_FAULT_PACKETS),
         .tcp_backoff = run->s->tcp_backoff,
-        .releases_delayed = run->s->version >= 2,
         .tcp_observer = &run->tcp_observer};
     for (size_t i = 0; i < run->s->step_count; i++) {
         options.power_fails |= run->s->steps[i].action.kind == ACTION_POWER_OFF;

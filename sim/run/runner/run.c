@@ -12,6 +12,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "diagnosis/diagnosis.h"
+#include "facts/flags.h"
 #include "hosts/hosts.h"
 #include "journal/halt.h"
 #include "journal/root_login.h"
@@ -111,16 +112,6 @@ static void after_event(struct engine_watch *watch)
 
 /* Creating, executing and freeing a run ---------------------------------------------------------*/
 
-/* Returns the value of a flag for member i; after the members, in the flags of a step. NULL: it is
- * not set there. */
-static const char *flag_of(const struct scenario *s, size_t i, const char *name)
-{
-    static const struct member_spec nobody;
-    return i < s->member_count
-               ? member_flag(&s->members[i], &s->flags, name)
-               : member_flag(&nobody, &s->steps[i - s->member_count].action.flags, name);
-}
-
 /* Reads the timeouts that the members' flags set, from which the oracle derives its limits. Where
  * members have different timeouts, the longest counts. */
 static void read_timeouts(struct run *run)
@@ -139,12 +130,16 @@ static void read_timeouts(struct run *run)
     run->journal->oracle.timeouts.sync_ns = run->platform->sync_max_ns;
     run->journal->oracle.bound_ns = oracle_bound_ns(&run->journal->oracle.timeouts);
     run->journal->oracle.bound_local_ns = oracle_bound_local_ns(&run->journal->oracle.timeouts);
-    run->journal->oracle.pre_vote = true;
-    for (size_t i = 0; i < run->s->member_count + run->s->step_count; i++) {
-        const char *text = flag_of(run->s, i, "pre-vote");
-        run->journal->oracle.pre_vote =
-            run->journal->oracle.pre_vote && (text == NULL || strcmp(text, "false") != 0);
-    }
+}
+
+/* True if all members use pre-vote, by their flags or by the default of each binary that they may
+ * run. The flags that a script chooses are known only when it starts a member (facts/facts.c). */
+static bool has_pre_vote(const struct journal *journal)
+{
+    const bool scripts_choose_flags =
+        journal->s->hosts.is_unconfigured || members_are_pods(&journal->options.apps.member);
+    return journal->system->takes_flags &&
+           (scripts_choose_flags || flag_lowest(journal, "pre-vote") != 0);
 }
 
 struct run *run_new(const struct scenario *s, const struct run_options *options)
@@ -180,7 +175,6 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                                 .sync_min_ns = run->s->sync_min_ns,
                                                 .file_system = run->s->file_system,
                                                 .tcp_backoff = run->s->tcp_backoff,
-                                                .releases_delayed = run->s->version >= 2,
                                                 .tcp_observer = &run->tcp_observer,
                                                 .recorded_files = options->recorded_files,
                                                 .host_files = options->apps.host_files};
@@ -227,6 +221,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                ? hosts_new(run->timeline)
                                : NULL;
     containers_install(run->timeline);
+    run->journal->oracle.pre_vote = has_pre_vote(run->journal);
     run->checkers = checkers_new(run->journal, checker_table);
     if (run->nemesis != NULL) {
         nemesis_attach(run->nemesis, run->timeline);
@@ -382,7 +377,6 @@ static void end_timeline(struct run *run)
     failpoint_steps_end(run->timeline);
     call_steps_end(run->timeline);
     steps_list_not_done(run->timeline);
-    tcp_waits_add_caveat(run);
     checkers_timeline(run->checkers);
     await_open_requests(run);
     instances_note_connections(run->timeline);

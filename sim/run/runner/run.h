@@ -62,14 +62,11 @@ struct run {
     struct late_start *late_start; /* NULL: programs start at once */
     /* The state of tcp_waits.c. */
     struct tcp_observer tcp_observer;
-    ARRAY(size_t) open_waits;   /* indexes in journal.tcp.waits */
-    int64_t skipped_silence_ns; /* the longest of the timeline */
+    ARRAY(size_t) open_waits; /* indexes in journal.tcp.waits */
 };
 
 /* tcp_waits.c */
 void tcp_waits_init(struct run *run);
-/* Adds a caveat if a partition of a version 1 file has healed much sooner than on Linux. */
-void tcp_waits_add_caveat(struct run *run);
 
 /* late_start.c: to be called after each event. */
 void late_start_look(struct run *run);

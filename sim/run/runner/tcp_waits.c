@@ -1,11 +1,7 @@
 /* Writes into the journal when simulated connections wait for a retransmission. */
 #include "base/each.h"
 #include "base/macros.h"
-#include "base/text.h"
 #include "run.h"
-
-/* A skipped silence of up to this length gets no caveat. */
-#define HARMLESS_SILENCE_NS SEC_NS
 
 static struct run *run_of(struct tcp_observer *observer)
 {
@@ -98,31 +94,7 @@ static void on_ended(struct tcp_observer *observer, size_t number)
     on_closed(observer, number);
 }
 
-static void on_skipped(struct tcp_observer *observer, int64_t silence_ns)
-{
-    struct run *run = run_of(observer);
-    if (run->journal->phase == RUN_TIMELINE) {
-        run->skipped_silence_ns = MAX(run->skipped_silence_ns, silence_ns);
-    }
-}
-
 void tcp_waits_init(struct run *run)
 {
-    run->tcp_observer = (struct tcp_observer){on_began, on_closed, on_ended, on_skipped};
-}
-
-void tcp_waits_add_caveat(struct run *run)
-{
-    const struct scenario *s = run->s;
-    if (s->version > 1 || s->tcp_backoff_given || run->skipped_silence_ns <= HARMLESS_SILENCE_NS) {
-        return;
-    }
-    long long tenths = (run->skipped_silence_ns + 50 * MS_NS) / (100 * MS_NS);
-    const char *text = text_printf(
-        run->journal->mem,
-        "a partition healed at once; on Linux, a connection would have stayed silent for another "
-        "%lld.%llds. `version: 2` or `machines: {tcp-backoff: true}` simulates that in a file of "
-        "your own; `quorate scenario show` prints a copy of a shipped scenario",
-        tenths / 10, tenths % 10);
-    journal_add_caveat(run->journal, CAVEAT_INSTANT_HEAL, text, 1);
+    run->tcp_observer = (struct tcp_observer){on_began, on_closed, on_ended};
 }

@@ -507,8 +507,8 @@ _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of a
 static bool releases_delayed(const struct timeline *t, const struct action *a)
 {
     const struct net_fault *f = &a->link.fault;
-    return a->kind == ACTION_LINK && t->s->version >= 2 && t->journal->system->has_grpc_clients &&
-           f->messages == 0 && f->reorder_ppm == 0 && f->bytes_per_second == 0;
+    return a->kind == ACTION_LINK && t->journal->system->has_grpc_clients && f->messages == 0 &&
+           f->reorder_ppm == 0 && f->bytes_per_second == 0;
 }
 
 void action_end(struct timeline *t, size_t index)

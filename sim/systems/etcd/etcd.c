@@ -39,7 +39,6 @@ const struct system etcd_system = {
     .needs_old_links = true,
     .removes_last_voter = true,
     .needs_tls_srv_records = true,
-    .pre_vote_since_minor = 5,
 
     .has_known_timeouts = true,
     .blocks_on_disk = true,

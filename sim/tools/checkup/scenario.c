@@ -33,7 +33,7 @@ static bool fits_scenario(struct mem *mem, const struct flag *flag)
         strcmp(flag->name, "heartbeat-interval") == 0) {
         return true;
     }
-    buf_add_str(&text, "version: 1\nscenario: flag\nmembers: 1\nuntil: 1s\nflags:\n");
+    buf_add_str(&text, "version: 2\nscenario: flag\nmembers: 1\nuntil: 1s\nflags:\n");
     add_flag(&text, flag);
     if (scenario_parse(buf_slice(&text), "flag", &s, &mistakes, &count) != 0) {
         return false;

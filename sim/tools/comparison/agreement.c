@@ -119,11 +119,8 @@ static const char *why_unfit(const struct agreement *a)
     if (a->real->caveats[CAVEAT_INSTANT_HEAL] == 0) {
         return NULL;
     }
-    return a->real->s->tcp_backoff
-               ? "this system refuses network namespaces, so the real connections continued at "
-                 "once after a fault; `quorate run` says how to allow them"
-               : "on both platforms a partition healed at once, which it does not on Linux; use "
-                 "`version: 2`";
+    return "this system refuses network namespaces, so the real connections continued at once "
+           "after a fault; `quorate run` says how to allow them";
 }
 
 /* Finds the next pair of sides. *at begins as 0. */

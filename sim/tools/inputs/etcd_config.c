@@ -251,11 +251,6 @@ int etcd_config_take(const struct settings *settings, struct target *target, boo
     if (r.refused > 0 || !timeouts_fit(&r)) {
         return ERR_USAGE;
     }
-    /* Without a file, etcd 3.4 gets the default of later versions. */
-    if (slice_starts_with(slice_str(target->version), "etcd 3.4.") &&
-        find(target, "pre-vote") == NULL) {
-        set(&r, "pre-vote", "false");
-    }
     target->omitted_keys = r.unused;
     buf_add_slice(warnings, buf_slice(&settings->notes));
     buf_add_slice(warnings, buf_slice(&r.warnings));

@@ -6,9 +6,9 @@
 #include "journal/journal.h"
 #include "messages/exit_codes.h"
 #include "output/output.h"
-#include "resultdb/added_flags.h"
 #include "runner/inspection.h"
 #include "runner/moments.h"
+#include "scenario/added_flags.h"
 
 #define EXIT_TIMED_OUT  124 /* as of timeout(1) */
 #define COMPARISON_ROWS 2   /* that follow the page of a run */
@@ -118,8 +118,9 @@ static int advance(const struct replay *r, struct run *run)
 /* With --exec, the output belongs to the command, so the line is a message. */
 static void tell_added_flags(const struct replay *r)
 {
-    const struct added_flags added = resultdb_added_flags_of_run(r->db, r->kept.run.number, r->mem);
+    struct added_flags added = {0};
     struct buf line = {.mem = r->mem};
+    added_flags_find(&added, r->kept.target, r->kept.s, &r->kept.apps);
     added_flags_write_for_run(&added, &line);
     messages_show(r->messages, &line);
 }

@@ -398,7 +398,7 @@ static void try_cuts(struct search *search)
 static struct scenario *parse_pattern(struct mem *mem)
 {
     static const char text[] =
-        "version: 1\nscenario: pattern\nmembers: 3\ntimeline: [{at: 0s, transfer: follower}]\n";
+        "version: 2\nscenario: pattern\nmembers: 3\ntimeline: [{at: 0s, transfer: follower}]\n";
     struct scenario *s = NULL;
     struct buf mistakes = {.mem = mem};
     size_t wrong = 0;

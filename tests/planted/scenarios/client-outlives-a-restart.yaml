@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: client-outlives-a-restart
 about: |
   All members are down for three seconds. A client that keeps its connections has to dial them again.

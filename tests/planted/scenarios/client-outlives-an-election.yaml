@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: client-outlives-an-election
 about: |
   The leader crashes while a client has requests at a follower, which keeps running and has to keep that connection.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: clients-without-faults
 about: |
   Clients watch, lock, renew and compact, and each is answered in time.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: follower-is-cut-off
 about: |
   A follower without a leader still answers its clients, or ends their calls.

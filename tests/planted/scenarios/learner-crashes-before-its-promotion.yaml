@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: learner-crashes-before-its-promotion
 about: |
   A learner that was added with --auto-promote catches up and crashes. Its promotion would leave two voters of which

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: learner-lags-at-its-promotion
 about: A learner is cut off while the log grows to several times its length. The leader has to refuse its promotion.
 members: [n1, n2, n3]

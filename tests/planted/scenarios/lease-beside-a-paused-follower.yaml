@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lease-beside-a-paused-follower
 about: |
   A follower is paused. The leader still has a quorum, so a lease ends in time.

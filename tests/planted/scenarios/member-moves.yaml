@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: member-moves
 about: |
   A member moves to another address, and the cluster is told. Some time later the others have dialled it there, so

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: members-come-and-go
 about: |
   A promotion, a transfer, a stop, a removal and an election each end in time.

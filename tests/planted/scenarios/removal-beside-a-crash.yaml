@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: removal-beside-a-crash
 about: |
   One of three voters has crashed, and the operator removes another. The strict reconfiguration check has to refuse

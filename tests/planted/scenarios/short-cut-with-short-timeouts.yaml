@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: short-cut-with-short-timeouts
 about: |
   The leader is cut off for ten election timeouts, which are short. It has to step down after two of them.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: steady-writes
 about: |
   Members take snapshots, remove old files and compact, and one that was down catches up.

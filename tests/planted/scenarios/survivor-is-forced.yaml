@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: survivor-is-forced
 about: |
   Two of three voters and a learner are gone, and the survivor is started with --force-new-cluster. It has to be the

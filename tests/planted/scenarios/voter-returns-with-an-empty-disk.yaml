@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: voter-returns-with-an-empty-disk
 about: |
   A voter starts again with an empty disk and its old flags, while a new leader has not yet learned how long its log

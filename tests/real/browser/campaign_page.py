@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from browser import Browser
 
 NAME = "<img src=x onerror=alert(1)>" + "long" * 20
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: a-scenario-with-a-name-that-is-wider-than-a-phone
 members: [n1, n2, n3]
 leader: n1

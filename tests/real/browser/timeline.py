@@ -19,7 +19,7 @@ QUORATE = os.path.abspath(sys.argv[1])
 SCREENSHOTS = sys.argv[2:] and os.path.abspath(sys.argv[2])
 MARKUP = "</script><img src=x onerror=f()><!--"
 # The isolated member cannot become the leader, so the last step misses its deadline.
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: isolated
 members: [n1, n2, n3]
 leader: n1

@@ -16,7 +16,7 @@ sys.path.insert(0, str(SOURCE / "tests/support"))
 import withheld_reports
 
 STATIC, ORDINARY = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
-FAILING = """version: 1
+FAILING = """version: 2
 scenario: wrong
 members: 1
 timeline:

@@ -19,8 +19,8 @@ PUT = f"ctl: put a 1 {PATIENT}, expect: ok"
 CONFINED = ["unshare", "--map-root-user", "sh", "-c", 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$@"', "sh"]
 
 
-def write(case, *steps, version=2, members=1, more=""):
-    (case.dir / "t.yaml").write_text(f"version: {version}\nscenario: t\nmembers: {members}\nsettle: 2m\n{more}\ntimeline:\n"
+def write(case, *steps, members=1, more=""):
+    (case.dir / "t.yaml").write_text(f"version: 2\nscenario: t\nmembers: {members}\nsettle: 2m\n{more}\ntimeline:\n"
                                      + "".join(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps))
     return "t.yaml"
 
@@ -70,7 +70,7 @@ class Namespaces(Case):
         self.assertIn("hits clients -> n2", self.quorate("run", file, "--on", "quorated"))
 
     def test_random_rejections_get_namespaces_in_version_1(self):
-        file = write(self, version=1, members=3, more="nemesis: {link: {mean-every: 50ms, for: 10ms, reject: true}}\nuntil: 1s")
+        file = write(self, members=3, more="machines: {tcp-backoff: false}\nnemesis: {link: {mean-every: 50ms, for: 10ms, reject: true}}\nuntil: 1s")
         self.assertIn("loss 100%, reject", self.quorate("run", file, "--on", "quorated", "--story"))
 
     def test_an_application_is_cut_off_from_the_members_but_not_from_the_host(self):
@@ -120,16 +120,12 @@ class Proxy(Case):
         self.assertRegex(said, r"link .*, delay")
         self.assertNotIn("existing connections", said)
 
-    def test_version_2_has_namespaces_only_with_a_fault_of_the_network(self):
+    def test_members_have_namespaces_only_with_a_fault_of_the_network(self):
         (self.dir / "quorated").write_text('#!/bin/sh\nreadlink /proc/self/ns/net > "${0%/*}/net"\nexec quorated "$@"\n')
         (self.dir / "quorated").chmod(0o755)
         for fault, is_apart in ("pause: n1", False), ("partition: {isolate: n1}", True):
             self.quorate("run", write(self, f"{fault}, for: 10ms"), "--on", f"quorated={self.dir}/quorated")
             self.assertEqual((self.dir / "net").read_text().strip() != os.readlink("/proc/self/ns/net"), is_apart)
-
-    def test_a_partition_of_version_1_has_the_caveat_of_the_simulator(self):
-        file = write(self, "partition: {isolate: n3}, for: 3600ms, as: cut", "after: cut.end", version=1, members=3)
-        self.assertIn("`version: 2`", caveats(self.quorate("run", file, "--on", "quorated", "--json"))["instant-heal"])
 
 
 unittest.main()

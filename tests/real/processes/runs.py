@@ -39,7 +39,7 @@ class Case(BaseCase):
         self.assertEqual([name for name in os.listdir(self.dir) if "quorate-run" in name], [])
 
     def scenario(self, *steps, members="[n1]", head="", name="own"):
-        return self.write_scenario(f"members: {members}\nsettle: 2m\n{head}", "at: 0s", *steps, name=name, version=1)
+        return self.write_scenario(f"members: {members}\nsettle: 2m\n{head}", "at: 0s", *steps, name=name)
 
 
 class Commands(Case):

@@ -2,7 +2,7 @@
 #include "unit/sim/cmd/program.h"
 
 #define PATIENT "--command-timeout=60s"
-#define HEAD    "version: 1\nscenario: s\nflags: {election-timeout: 500, heartbeat-interval: 50}\n"
+#define HEAD    "version: 2\nscenario: s\nflags: {election-timeout: 500, heartbeat-interval: 50}\n"
 
 static void test_cluster_that_is_founded_again_has_its_own_history(void **state)
 {

@@ -8,7 +8,7 @@ static void test_real_processes_list_each_rule_that_polling_cannot_judge(void **
     (void)state;
     write_file(
         "real.yaml",
-        "version: 1\nscenario: t\nmembers: 1\ntimeline: [{ctl: put a 1 --command-timeout=60s}]\n");
+        "version: 2\nscenario: t\nmembers: 1\ntimeline: [{ctl: put a 1 --command-timeout=60s}]\n");
     assert_int_equal(quorate("run real.yaml --on quorated --json"), 0);
     assert_says("\"unchecked\":\"");
     assert_says("{\"rule\":\"election/one-leader\",\"lacks\":[\"elections\"]}");
@@ -25,7 +25,7 @@ static void test_an_application_must_end_in_time_and_with_code_0(void **state)
 {
     (void)state;
     write_file("app.yaml",
-               "version: 1\nscenario: t\nmembers: 1\nuntil: 500ms\nprobe: {put: 100ms}\n");
+               "version: 2\nscenario: t\nmembers: 1\nuntil: 500ms\nprobe: {put: 100ms}\n");
     assert_int_equal(quorate("run app.yaml --on quorated -- false"), 7);
     evidence_note_output(output);
     BROKEN(RULE_APPLICATION_EXIT);

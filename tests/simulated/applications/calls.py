@@ -82,7 +82,7 @@ class Metrics(Case):
         json_run(self, "", "w=sleep 99", more="until: 2s\nexpect: [{at: end, calls-failed: 0}]", code=6)
 
     def test_the_command_has_a_line_a_lane_and_rows(self):
-        (self.dir / "t.yaml").write_text(f"version: 1\nscenario: t\nmembers: {MEMBERS}\nuntil: 18s\n"
+        (self.dir / "t.yaml").write_text(f"version: 2\nscenario: t\nmembers: {MEMBERS}\nuntil: 18s\n"
                                          f"timeline: [{{{CUT_OFF}}}]")
         reads = f"ETCDCTL_ENDPOINTS=${{ETCDCTL_ENDPOINTS%%,*}}; for i in $(seq 11); do sleep 1; {GET}; done"
         said = self.quorate("run", "t.yaml", "--db", "r.db", "--", "sh", "-c", reads)

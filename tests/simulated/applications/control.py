@@ -62,7 +62,7 @@ class Steps(Case):
             until quoratectl put a 1; do sleep 1; done""")
 
     def test_the_scenario_has_to_allow_it(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 2s")
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\nuntil: 2s")
         script(self, """[ -z "${QUORATE_CONTROL:-}" ]; ask 403 'control: true' 'crash: n1'; quoratectl put a 1""",
                scenario="t.yaml")
         self.assertIn("only simulated applications", script(self, "", "--on", "quorated", code=2))
@@ -78,7 +78,7 @@ class Steps(Case):
         script(self, "quoratectl put a 1; sleep 1", scenario="t.yaml")
 
     def test_a_step_may_name_a_site(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [n1, n2, n3]\ncontrol: true\nuntil: 9s\n"
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: [n1, n2, n3]\ncontrol: true\nuntil: 9s\n"
                                          "sites: {east: [n1], west: [n2, n3]}")
         script(self, "quoratectl get a; ask 200 '(n2, n3)' 'crash: west'", scenario="t.yaml")
 
@@ -196,7 +196,7 @@ class Undoing(Case):
             quoratectl get a""", "--app", "w=quoratectl get a; sleep 99", scenario=file)
 
     def test_a_cluster_that_cannot_recover_gets_an_error(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 3\ncontrol: true\nuntil: 3m\n"
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 3\ncontrol: true\nuntil: 3m\n"
                                          "timeline: [{at: 1s, partition: {isolate: all}}]")
         script(self, "quoratectl get a; sleep 5; ask 409 'no leader' undo-all", scenario="t.yaml")
 
@@ -277,7 +277,7 @@ class OwnConnection(Case):
 
 class Runner(Case):
     def test_the_command_shares_its_files_with_the_steps_of_the_file(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\ncontrol: true\nuntil: 3s\n"
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\ncontrol: true\nuntil: 3s\n"
                                          "timeline: [{at: 0s, ctl: snapshot save /data/x.db}]")
         script(self, "sleep 1; quoratectl get a && quoratectl snapshot status /data/x.db", scenario="t.yaml")
 

@@ -64,7 +64,7 @@ RUST = ("thread 'tokio-runtime-worker' panicked at src/table/merkle.rs:81:9:\n%s
 def write(case, driver, scenario):
     (case.dir / "driver").write_text(driver)
     (case.dir / "driver").chmod(0o755)
-    (case.dir / "t.yaml").write_text(f"version: 1\nscenario: t\n{scenario}\n")
+    (case.dir / "t.yaml").write_text(f"version: 2\nscenario: t\n{scenario}\n")
 
 
 def run_toy(case, *words, code=0):

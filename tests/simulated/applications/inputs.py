@@ -69,7 +69,7 @@ class Rows(Case):
             "--no-copied-flags",
             "--env", f",A={ODD}", "--env", r"G=h\,I=j",
             "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
-        self.assertEqual([flag for flag in stored["flag_list"] if flag != "pre-vote=false"],
+        self.assertEqual(stored["flag_list"],
                          ["auth-token=simple,ttl=5m", "host-whitelist=10.0.0.1,localhost,a=b c", "snapshot-count=99"])
         self.assertEqual(stored["from_config"][0], f"{ODD}/etcd.yml")
         self.assertEqual((stored["env_list"], stored["omitted_keys"], stored["known"], stored["max_events"]),
@@ -189,7 +189,7 @@ class Changed(Case):
         self.assert_replays(stored, command, 0, "cases/one: its content has changed")
 
     def test_the_driver_of_a_run_that_passed_is_named(self):
-        self.write("t.yaml", "version: 1\nscenario: t\nmembers: 1\nload: {rate: 10/s}\nuntil: 1s\n")
+        self.write("t.yaml", "version: 2\nscenario: t\nmembers: 1\nload: {rate: 10/s}\nuntil: 1s\n")
         self.write("driver", DRIVER, 0o755)
         stored = self.store("--on", "sim:store=./driver", "--env", "LOCK=1", code=0)
         self.write("driver", DRIVER.replace("0.002", "0.003"), 0o755)

@@ -64,8 +64,9 @@ class Settings(Case):
 
     def test_a_flag_that_quorate_adds_may_be_left_out_but_not_overridden(self):
         words = *ALONE, "--effect=none"
-        self.assert_passes(on("n1", "sed -i /PRE_VOTE/d /etc/default/etcd", RESTART), *words)
-        self.assert_unmet(on("n1", setting("PRE_VOTE=false"), RESTART), words, "pre-vote", "from true to false")
+        self.assert_passes(on("n1", "sed -i /LOGGER/d /etc/default/etcd", RESTART), *words)
+        if version_of(ETCD).startswith("3.4"):
+            self.assert_unmet(on("n1", setting("LOGGER=capnslog"), RESTART), words, "logger", "from zap to capnslog")
 
     def test_a_script_that_changes_nothing_fails(self):
         self.assert_unmet("true", ("--members=1", QUOTA), "quota-backend-bytes", "no command has changed a file on n1")
@@ -84,10 +85,11 @@ class Unobserved(Case):
         self.assertIn(text, " ".join(case["reason"].split()))
 
     def test_a_flag_that_quorate_adds_is_not_the_work_of_the_runbook(self):
-        words = *ALONE, "--effect=pre-vote=true"
         if version_of(ETCD).startswith("3.4"):
-            self.assert_undecided(on("n1", setting("PREVOTE=true"), RESTART), words, "--flag pre-vote=false")
-        self.assert_unmet(on("n1", setting("PREVOTE=true"), RESTART), (*words, "--flag=pre-vote=false"), "pre-vote")
+            self.assert_undecided(on("n1", setting("LOGER=zap"), RESTART), (*ALONE, "--effect=logger=zap"),
+                                  "--flag logger=capnslog")
+        words = *ALONE, "--effect=pre-vote=true", "--flag=pre-vote=false"
+        self.assert_unmet(on("n1", setting("PREVOTE=true"), RESTART), words, "pre-vote")
 
     def test_a_change_of_users_has_to_be_named(self):
         script = "etcdctl user add app:secret"

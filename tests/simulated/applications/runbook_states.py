@@ -40,7 +40,7 @@ class Settings(Case):
             GRPC_KEEPALIVE_INTERVAL="120m", QUOTA_BACKEND_BYTES="0x80000000", SNAPSHOT_COUNTS=5, INITIAL_CLUSTER_STATE="existing",
             CORRUPT_CHECK_TIME="1h", EXPERIMENTAL_INITIAL_CORRUPT_CHECK=1, AUTO_COMPACTION_RETENTION=2,
             LISTEN_CLIENT_URLS="http://127.0.0.1:2379,http://10.0.0.1:2379"),
-            "sed -i '/PRE_VOTE/d;/LOGGER/d' /etc/default/etcd", RESTART)
+            "sed -i '/LOGGER/d' /etc/default/etcd", RESTART)
         self.assertEqual(self.changes(script, *ALONE),
                          {"initial-corrupt-check": ("false", "true"), "auto-compaction-retention": ("0", "2h")})
 
@@ -59,7 +59,7 @@ class Releases(Case):
             said = subprocess.run([etcd, "--help"], capture_output=True, text=True, check=False)
             defaults = dict(re.findall(r"^  --(\S+) '?([^'\s]+)'?$", said.stdout + said.stderr, re.MULTILINE))
             values = {name.upper().replace("-", "_"): value for name, value in defaults.items()
-                      if not re.search("^name|-urls|^initial-cluster|-dir|concurrent|^pre-vote|^logger", name)}
+                      if not re.search("^name|-urls|^initial-cluster|-dir|concurrent|^logger", name)}
             self.assertGreater(len(values), 40)
             self.assertEqual(self.changes(on("n1", variables(**values), RESTART), *ALONE, f"--on=sim:etcd={etcd}"), {})
 

@@ -36,7 +36,7 @@ class Case(BaseCase):
         self.env.update(TMPDIR=str(self.dir), PYTHONDONTWRITEBYTECODE="1")
 
     def scenario(self, apps, *steps, more="until: 10s", members=1, name="t"):
-        return self.write_scenario(f"members: {members}\napps: {{{apps}}}\n{more}", *steps, name=name, version=1)
+        return self.write_scenario(f"members: {members}\napps: {{{apps}}}\n{more}", *steps, name=name)
 
     def example(self, name):
         shutil.copytree(HERE.parents[2] / "examples" / name, self.dir, dirs_exist_ok=True)
@@ -265,7 +265,7 @@ print("took", first, second >= 100, call_us())
             self.assertNotIn("the first event that differs", said)
 
     def test_a_member_that_runs_as_a_proxy_is_drawn_as_up(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [n1, n2]\ndiscovery: 1\nboot: cold\n"
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: [n1, n2]\ndiscovery: 1\nboot: cold\n"
                                          "flags: {enable-v2: true}\nuntil: 5s\nsettle: none\ntimeline:\n"
                                          "  - {at: 0s, start: n1}\n  - {at: 2500ms, ctl: put a 1, via: n1, expect: ok}\n"
                                          "  - {at: 3s, start: n2}\n  - {at: 4s, crash: n2}\n")
@@ -295,7 +295,7 @@ class Commands(Case):
         self.assertIn("### What happened", self.quorate("report", "--markdown", "--db", "beside.db", "--", "true"))
 
     def test_a_member_may_have_the_name_of_the_command(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [app]\nuntil: 1s\n")
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: [app]\nuntil: 1s\n")
         self.assertIn("exits with code 0", self.quorate("run", "t.yaml", "--", "quoratectl", "get", "a"))
 
     def test_printed_commands_repeat_the_run(self):
@@ -333,7 +333,7 @@ class Commands(Case):
 
     def test_what_quorate_writes_beside_an_application_leaves_its_replay_the_same(self):
         file = "t.yaml"
-        (self.dir / file).write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n")
+        (self.dir / file).write_text("version: 2\nscenario: t\nmembers: 1\nuntil: 1s\n")
         runner = "--", "sh", "-c", "find . -name 'test_*'; exit 1"
         self.quorate("run", file, "--db", "r.db", *runner, code=7)
         self.quorate("report", "--db", "r.db", "-o", "report")
@@ -370,7 +370,7 @@ class Commands(Case):
         self.assertIn("2 scenarios", self.quorate("campaign", "leader-crash", "--seeds", "1..1", "--", "two-member-stall"))
 
     def test_a_command_that_missed_faults_or_still_runs_is_shown(self):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 5s\ntimeline:\n"
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\nuntil: 5s\ntimeline:\n"
                                          "  - {at: 1s, pause: n1, for: 1s}\n  - {at: 3s, pause: n1, for: 1s}\n")
         self.assertRegex(self.quorate("run", "t.yaml", "--", "sh", "-c", "sleep 2.1; etcdctl get a"),
                          "caveat .* before 1 of the 2 faults")
@@ -444,7 +444,7 @@ assert False
 
 class Host(Case):
     def command(self, *words, code=0):
-        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n")
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\nuntil: 1s\n")
         return self.quorate("run", "t.yaml", *words, code=code)
 
     def test_pytest_gunicorn_sqlite_and_pools(self):

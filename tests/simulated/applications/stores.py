@@ -8,7 +8,7 @@ from runs import HERE, Case
 
 ON = "--on", "sim:store=./driver"
 # n3 lacks the write and n1 loses it, so these two must not elect a leader before n2 is back.
-WIPE = """version: 1
+WIPE = """version: 2
 scenario: wipe
 members: [n1, n2, n3]
 timeline:
@@ -21,7 +21,7 @@ timeline:
   - {after: away.end, when: joined(all), within: 20s}
 """
 # The quorum of n2 and n3 exists only in the configuration that n3 has missed.
-PROMOTION = """version: 1
+PROMOTION = """version: 2
 scenario: promotion
 members: [n1, n2]
 learners: [n3]
@@ -71,7 +71,7 @@ class Hashicorp(Case):
 
     def test_a_scripted_situation_that_is_included_for_stores_finds_a_missing_fsync(self):
         (self.dir / "own").mkdir()
-        (self.dir / "own/idle.yaml").write_text("version: 1\nscenario: idle\nmembers: 1\nprobe: {put: 1s}\nuntil: 2s\n")
+        (self.dir / "own/idle.yaml").write_text("version: 2\nscenario: idle\nmembers: 1\nprobe: {put: 1s}\nuntil: 2s\n")
         (self.dir / "own/campaign.include").write_text("store: stores/situations/slow-fsync.yaml\n")
         said = self.quorate("campaign", "own", *ON, "--env", "FSYNC=off", "--seeds", "1..5", "--max-failures", "1",
                             "--jobs", "1", code=1)
@@ -104,7 +104,7 @@ class Hashicorp(Case):
 
     def test_random_failpoints_hit_it_as_a_member_and_as_an_application(self):
         faults = "until: 4s\nnemesis: {failpoints: {chance: 30%, kinds: pause, for: 2ms..20ms, in: [raft.]}}"
-        (self.dir / "m.yaml").write_text(f"version: 1\nscenario: m\nmembers: 1\nprobe: {{put: 1s}}\n{faults}\n")
+        (self.dir / "m.yaml").write_text(f"version: 2\nscenario: m\nmembers: 1\nprobe: {{put: 1s}}\n{faults}\n")
         self.assertRegex(self.quorate("run", "m.yaml", *ON), r"n1 .* in\s+raft\.")
         file = self.scenario("db: ", members="[]", more=faults)
         app = "db=QUORATE_CLUSTER=new QUORATE_PEERS=$QUORATE_HOST ./store serve"

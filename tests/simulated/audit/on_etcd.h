@@ -8,7 +8,7 @@
 #include "support/broken_etcd.h"
 #include "support/told.h"
 
-#define HEAD "version: 1\nscenario: t\n"
+#define HEAD "version: 2\nscenario: t\n"
 
 /* `platform` is a value of --on. */
 static inline const struct target *find_target(struct fixture *f, const char *platform)

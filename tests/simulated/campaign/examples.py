@@ -13,8 +13,8 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import QUORATE, ROOT, BaseCase
 
 EXAMPLES = ROOT / "examples"
-SCENARIO = "version: 1\nscenario: {}\nmembers: [n1]\ntimeline:\n  - {{at: 1s, ctl: put a 1, expect: {}}}\n"
-NEEDS_COMMAND = "version: 1\nscenario: worker\nmembers: [n1]\napps:\n  worker: {}\nuntil: 2s\n"
+SCENARIO = "version: 2\nscenario: {}\nmembers: [n1]\ntimeline:\n  - {{at: 1s, ctl: put a 1, expect: {}}}\n"
+NEEDS_COMMAND = "version: 2\nscenario: worker\nmembers: [n1]\napps:\n  worker: {}\nuntil: 2s\n"
 WARNING = "warning: worker was not run on simulated etcd"
 ARCH = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine, os.uname().machine)
 # Runs a job at once, with the options of sbatch(1) that the example may use. Task LOST never starts.

@@ -17,7 +17,7 @@ from support.case import QUORATE, ROOT, UNMET, BaseCase
 SCENARIOS = ROOT / "scenarios"
 EXAMPLES = [text for page in SCENARIOS.parent.glob("docs/*/*.md")
             for text in re.findall(r"```yaml\n(.*?)```", page.read_text(), re.S)]
-HEAD = "version: 1\nscenario: t\nmembers: 3\nuntil: 9s\n"
+HEAD = "version: 2\nscenario: t\nmembers: 3\nuntil: 9s\n"
 WRONG = [
     "timelines: []",
     "boot: hot",

@@ -19,7 +19,7 @@ LOCAL = "get k --consistency=s", "endpoint status", "member list"
 class Case(BaseCase):
     def story(self, *steps, election_ms=1000):
         keys = f"members: 1\nsettle: none\nflags: {{election-timeout: {election_ms}}}"
-        return self.stdout("run", self.write_scenario(keys, "ctl: put first 1", *steps, version=1), "--story")
+        return self.stdout("run", self.write_scenario(keys, "ctl: put first 1", *steps), "--story")
 
     def assert_take(self, seconds, commands, after=(), **how):
         for command in commands:

@@ -54,7 +54,7 @@ int main(void) {
 
 class Case(BaseCase):
     def scenario(self, more):
-        return self.write_scenario(f"members: []\napps: {{app: {{instances: 1}}}}\n{more}", version=1)
+        return self.write_scenario(f"members: []\napps: {{app: {{instances: 1}}}}\n{more}")
 
     def lines(self, more, app):
         said = self.quorate("run", self.scenario(more), "--app", app, "--trace")

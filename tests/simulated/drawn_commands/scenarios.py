@@ -106,7 +106,7 @@ class Stranger:
         return steps
 
     def text(self):
-        head = {"version": 1, "scenario": f"stranger-{self.seed}", "members": self.members,
+        head = {"version": 2, "scenario": f"stranger-{self.seed}", "members": self.members,
                 "flags": {"bcrypt-cost": 4}, "until": f"{self.seconds + 5}s"}  # a command waits for 5 s
         for flags in self.rng.sample(FLAGS, self.rng.choice([0, 0, 1, 2])):
             head["flags"].update(flags)

@@ -1,5 +1,8 @@
 """Every command names the flags that Quorate sets against the binary's defaults: added_flags.py QUORATE [TEST]."""
+import contextlib
+import json
 import pathlib
+import sqlite3
 import sys
 import unittest
 
@@ -7,7 +10,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import UNMET, BaseCase
 
 ON = "--on", "sim:etcd"
-LINE = "Quorate adds --pre-vote=true --logger=zap"
+LINE = "Quorate adds --logger=zap"
 COST = {"name": "bcrypt-cost", "value": "4", "default": "10"}
 FILE = """version: 2
 scenario: t
@@ -28,7 +31,7 @@ class Case(BaseCase):
 
     def assert_both_name(self, *command, code=0):
         self.assert_named(self.quorate(*command, code=code))
-        self.assertEqual(self.names(self.json(*command, code=code)), ["pre-vote", "logger"] * self.is_3_4)
+        self.assertEqual(self.names(self.json(*command, code=code)), ["logger"] * self.is_3_4)
 
     def names(self, result):
         return [flag["name"] for flag in result.get("added_flags", [])]
@@ -39,13 +42,13 @@ class Runs(Case):
         pathlib.Path("t.yaml").write_text(FILE % "ok" + "audit: full\n")
         said = self.quorate("run", "t.yaml", *ON)
         option = said.split("to undo that, use --flag ")[1].split()[0]
-        self.assertEqual(option, "pre-vote=false,logger=capnslog," * self.is_3_4 + "bcrypt-cost=10")
+        self.assertEqual(option, "logger=capnslog," * self.is_3_4 + "bcrypt-cost=10")
         self.assertEqual(self.json("run", "t.yaml", "--on", "sim:quorated")["added_flags"], [COST])
         self.assertNotIn("Quorate adds", self.quorate("run", "t.yaml", *ON, "--flag", option, "--until", "200ms"))
 
     def test_a_flag_of_the_scenario_is_not_named(self):
-        pathlib.Path("t.yaml").write_text(FILE % "ok" + "flags: {pre-vote: true}\n")
-        self.assertEqual(self.names(self.json("run", "t.yaml", *ON)), ["logger"] * self.is_3_4)
+        pathlib.Path("t.yaml").write_text(FILE % "ok" + "flags: {logger: zap}\n")
+        self.assertEqual(self.names(self.json("run", "t.yaml", *ON)), [])
 
     def test_a_suite_names_them_once_in_each_output(self):
         test = "{scenarios: [t.yaml], seeds: 1..1}"
@@ -54,6 +57,34 @@ class Runs(Case):
         for file in "out/junit.xml", "out/report/index.html":
             self.assert_named(pathlib.Path(file).read_text())
         self.assert_named(self.quorate("merge", "-o", "all.db", "out/results.db"))
+
+
+class Defaults(Case):
+    def test_a_returning_follower_meets_the_default_of_pre_vote(self):
+        file = self.write_scenario("members: 3\nprobe: {put: 200ms}\nuntil: 10s\nexpect: [{at: end, elections: 0}]",
+                                   "at: 1s, partition: {isolate: follower}, keep: clients, for: 5s")
+        self.quorate("run", file, *ON, code=UNMET if self.is_3_4 else 0)
+        self.quorate("run", file, *ON, "--flag", "pre-vote=true")
+
+    def test_the_oracle_knows_the_default_of_pre_vote(self):
+        """Without pre-vote, a member that sends and hears nothing deposes the leader again and again."""
+        file = self.write_scenario("members: 3\nleader: n1\nprobe: {put: 200ms}\nuntil: 8s\n"
+                                   "expect: [{during: 7s .. 8s, writes: must}]",
+                                   "at: 1s, link: other-members -> n3, messages: all, loss: 100%")
+        self.quorate("run", file, *ON, code=UNMET if self.is_3_4 else 0)
+        self.quorate("run", file, *ON, "--flag", "pre-vote=true")
+
+    def test_a_stored_run_keeps_the_flag_that_its_release_added(self):
+        self.quorate("run", "t.yaml", *ON, "--db", "r.db")
+        flags = json.dumps([{"name": "pre-vote", "value": "true", "default": "false"}])
+        with contextlib.closing(sqlite3.connect("r.db")) as db, db:
+            db.execute("UPDATE run SET build = '0123456', trace_hash = '0123456789abcdef', "
+                       "knobs = json_set(knobs, '$.added_flags', json(?))", [flags])
+        self.assertIn("Quorate adds --pre-vote=true", self.quorate("report", "--db", "r.db", "1", "-o", "page"))
+        said = self.quorate("replay", "--db", "r.db", "1")
+        self.assertIn("NOT the run that was recorded", said)
+        self.assertIn("--flag pre-vote=true", said)
+        self.assertNotIn("pre-vote", self.quorate("replay", "--db", "r.db", "1", "--until", "0s", "--exec", "true"))
 
 
 class Commands(Case):

@@ -82,7 +82,7 @@ class Inputs(Case):
             self.assertEqual(flags.get("election-timeout"), timeout, more)
 
     def test_config_file_takes_a_file_that_etcd_accepts_for_its_own(self):
-        scenario = self.file("version: 1\nscenario: s\nmembers: 1\ntimeline: [{at: 0s, ctl: put a 1}]\n")
+        scenario = self.file("version: 2\nscenario: s\nmembers: 1\ntimeline: [{at: 0s, ctl: put a 1}]\n")
         for more, of_k3s in ("datastore-endpoint: x", False), ("cluster-init: true", False), ("etcd-arg: []", True):
             file = self.file(f"data-dir: x\ntoken: t\n{more}\n")
             said = subprocess.run([QUORATE, "run", scenario, *ON, "--config-file", file],
@@ -247,7 +247,7 @@ class Bugs(Case):
 
 class Data(Case):
     def scenario(self, text):
-        return self.file("version: 1\nscenario: own\nmembers: 1\n" + text)
+        return self.file("version: 2\nscenario: own\nmembers: 1\n" + text)
 
     def test_keys_of_a_backup_enter_a_run_only_if_asked_for(self):
         self.quorate("run", self.scenario("until: 3s\n"), *ON, "--files", "out", "--", "sh", "-c",

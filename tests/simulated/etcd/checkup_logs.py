@@ -18,7 +18,7 @@ from support.case import QUORATE, BaseCase
 
 IDS = {"ann": "a1", "bob": "b2", "cy": "c3"}
 START = datetime.datetime(2026, 1, 2, 10, tzinfo=datetime.timezone.utc)
-HEALTHY = "version: 1\nscenario: logs\nmembers: 3\nprobe: {put: 2s}\naudit: none\n"
+HEALTHY = "version: 2\nscenario: logs\nmembers: 3\nprobe: {put: 2s}\naudit: none\n"
 
 
 def seconds(text):

@@ -785,7 +785,7 @@ class Settings(Case):
         for step, warning in (("ctl: member update n3", "peer urls"), ("ctl: lease grant", "needs TTL"),
                               ("ctl: snapshot save b.db, via: [n1, n2]", "one member"),
                               ("ctl: member add n4, expect: {exit: 128}", None), ("ctl: snapshot status b.db", None)):
-            (self.dir / "s.yaml").write_text(f"version: 1\nscenario: s\nmembers: 3\ntimeline: [{{at: 1s, {step}}}]\n")
+            (self.dir / "s.yaml").write_text(f"version: 2\nscenario: s\nmembers: 3\ntimeline: [{{at: 1s, {step}}}]\n")
             done = self.attempt("scenario", "check", "s.yaml")
             self.assertEqual((done.returncode, "never succeed" in done.stderr), (0, warning is not None), done.stderr)
             self.assertIn(warning or "", " ".join(done.stderr.split()))

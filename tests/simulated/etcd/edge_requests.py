@@ -17,7 +17,7 @@ ALL = "QUORATE_ALL" in os.environ
 
 class Case(BaseCase):
     def scenario(self, until, more=""):
-        pathlib.Path("s.yaml").write_text("version: 1\nscenario: s\nmembers: 1\nflags: {bcrypt-cost: 4, enable-v2: true}\n"
+        pathlib.Path("s.yaml").write_text("version: 2\nscenario: s\nmembers: 1\nflags: {bcrypt-cost: 4, enable-v2: true}\n"
                                           f"load: {{mix: {{random-edges: 1}}}}\nuntil: {until}\n{more}\n")
         return "s.yaml"
 
@@ -70,7 +70,7 @@ class EdgeValues(Case):
         self.assertEqual({row["name"]: row["result"] == "shows" for row in rows}, shows)
 
     def test_a_hash_that_was_kept_for_revision_zero_is_a_known_bug(self):
-        pathlib.Path("s.yaml").write_text("version: 1\nscenario: s\nmembers: 1\ntimeline: [{ctl: put a 1}, "
+        pathlib.Path("s.yaml").write_text("version: 2\nscenario: s\nmembers: 1\ntimeline: [{ctl: put a 1}, "
                                           "{calls: [{Compact: {physical: true}}, {Compact: {revision: 2, physical: true}}, "
                                           "{Put: {key: a}}, 100ms, {HashKV: {}}]}]\n")
         keeps_hashes = b"Version: 3.4." not in subprocess.check_output(["etcd", "--version"])

@@ -19,7 +19,7 @@ def trace_hash(said):
 
 class Case(BaseCase):
     def scenario(self, *steps, head="", members=1):
-        return self.write_scenario(f"members: {members}\n{head}", *steps, name="own", version=1)
+        return self.write_scenario(f"members: {members}\n{head}", *steps, name="own")
 
 
 class Failpoints(Case):

@@ -107,7 +107,7 @@ def scenario_of(state):
     steps += [{"after": "45s" if any(kind in ("clock", "link") for kind, _, _ in state["faults"]) else "11s", "start": "collect"},
               {"exit": "collect", "within": "300s"}]
     flags = {"bcrypt-cost": 4, **({"quota-backend-bytes": 1000000} if any(kind == "quota" for kind, _, _ in state["faults"]) else {})}
-    return {"version": 1, "scenario": "state", "members": state["founders"], "tls": state["security"] == "tls", "flags": flags,
+    return {"version": 2, "scenario": "state", "members": state["founders"], "tls": state["security"] == "tls", "flags": flags,
             "audit": "none", "settle": "none", "budget": "none", "apps": {"collect": {"running": 0, "exit": "any"}}, "timeline": steps}
 
 

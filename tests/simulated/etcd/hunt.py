@@ -21,7 +21,7 @@ class Case(BaseCase):
         self.env["QUORATE_TEST_RUN_TIME"] = "1s"  # for a campaign's time limit, each run takes one second
 
     def scenario(self, text, path="s.yaml"):
-        return self.write(path, f"version: 1\nscenario: {pathlib.Path(path).stem}\nmembers: 1\n{text}\n")
+        return self.write(path, f"version: 2\nscenario: {pathlib.Path(path).stem}\nmembers: 1\n{text}\n")
 
 
 class Includes(Case):

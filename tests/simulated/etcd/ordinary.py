@@ -28,7 +28,7 @@ ETCDS = sorted({os.path.realpath(path) for folder in os.get_exec_path() if (path
 
 def scenario(features):
     steps = ["at: 0s, ctl: put a 1, expect: ok"]
-    lines = ["version: 1", "scenario: ordinary", "members: [n1, n2, n3]", "boot: quick", "audit: full",
+    lines = ["version: 2", "scenario: ordinary", "members: [n1, n2, n3]", "boot: quick", "audit: full",
              "flags: {heartbeat-interval: 30, election-timeout: 300, bcrypt-cost: 4}"]
     if "learner" in features:
         lines.append("learners: [n4]")

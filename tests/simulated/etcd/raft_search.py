@@ -15,7 +15,7 @@ FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 
 class Case(BaseCase):
     def scenario(self, text, members="[n1, n2, n3]", flags=""):
-        return self.write_scenario(f"members: {members}\n{FAST % flags}{text}", version=1)
+        return self.write_scenario(f"members: {members}\n{FAST % flags}{text}")
 
     def situations(self, file, *words):
         said = self.json("campaign", file, "--jobs=1", "--known=etcd-bugs", *words)

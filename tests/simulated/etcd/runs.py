@@ -46,7 +46,7 @@ def trace_hash(said):
 
 class Case(BaseCase):
     def scenario(self, *steps, members="[n1]", head="", name="own"):
-        return self.write_scenario(f"members: {members}\n{head}", "at: 0s", *steps, name=name, version=1)
+        return self.write_scenario(f"members: {members}\n{head}", "at: 0s", *steps, name=name)
 
     def printed(self, said, title, code):
         """Runs the command that the output has after this title."""
@@ -242,7 +242,7 @@ class Settings(Case):
             self.assertIn(part, said)
         self.assertRegex(" ".join(said.split()), r"without these keys of --config-file: listen-peer-urls, "
                                                  r"(Max-Txn-Ops, )?snapshot-cuont, peer-cert-file, peer-auto-tls, proxy")
-        self.assertEqual("--pre-vote=false" in said, "etcd 3.4." in said)
+        self.assertNotIn("--pre-vote", said)
 
     def test_outcome_is_unknown_if_the_run_omits_a_setting(self):
         file = self.scenario(head="until: 1s\nload: {rate: 10/s}")

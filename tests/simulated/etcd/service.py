@@ -8,7 +8,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import BaseCase
 
 DRIVER = pathlib.Path(__file__).resolve().with_name("broken_store.py")
-HEAD = "version: 1\nscenario: s\nmembers: [%s]\n"
+HEAD = "version: 2\nscenario: s\nmembers: [%s]\n"
 WRITES = "load: {clients: 1, mix: {put: 1}, rate: 5/s}\n"
 FAST = "leader: n1\nboot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 

@@ -67,7 +67,7 @@ class Case(BaseCase):
         self.env["QUORATE_TEST_RUN_TIME"] = "1s"  # for a campaign's time limit, each run takes one second
 
     def scenario(self, text, members="[n1, n2, n3]", name="s"):
-        return self.write_scenario(f"members: {members}\n{text}", name=name, version=1)
+        return self.write_scenario(f"members: {members}\n{text}", name=name)
 
 
 class Tables(Case):

@@ -28,7 +28,7 @@ def bugs(run):
 
 class Case(BaseCase):
     def scenario(self, head, *steps):
-        return self.write_scenario(head, *steps, version=1)
+        return self.write_scenario(head, *steps)
 
     def run_json(self, *words):
         done = self.attempt("run", "--json", *words)

@@ -55,7 +55,7 @@ def trace_hash(said):
 
 class Case(BaseCase):
     def scenario(self, *steps, members="[n1]", head="", name="own"):
-        return self.write_scenario(f"members: {members}\n{head}", "at: 0s", *steps, name=name, version=1)
+        return self.write_scenario(f"members: {members}\n{head}", "at: 0s", *steps, name=name)
 
     def script(self, path, text):
         path.parent.mkdir(exist_ok=True)

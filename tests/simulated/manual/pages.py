@@ -38,10 +38,10 @@ def untested_commands(page):
 
 
 def old_scenarios(page):
-    """A scenario may have version 1 only if a comment on that line says why."""
+    """Examples have the newest version of the format."""
     for text in blocks(page, "yaml") + blocks(page, "console"):
         text = re.sub(r"mod_revision: \d+,\s+version", "", text)  # that of a key in a response
-        for version in re.findall(r"\bversion: (?!2\b)\d+\b(?!\.| +#)", text):
+        for version in re.findall(r"\bversion: (?!2\b)\d+\b(?!\.)", text):
             yield f"{page}: an example has `{version}`; write `version: 2`"
 
 

@@ -10,7 +10,7 @@ import tempfile
 from manual import DOCS
 
 PAGE = DOCS / "reference/output.md"
-UNMET = """version: 1
+UNMET = """version: 2
 scenario: unmet
 members: [n1, n2, n3]
 load: {rate: 5/s}

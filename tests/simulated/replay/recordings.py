@@ -144,7 +144,7 @@ class Schema:
 
 class Case(BaseCase):
     def scenario(self, top, steps):
-        self.write_scenario(f"{top}timeline: [{steps}]", version=1)
+        self.write_scenario(f"{top}timeline: [{steps}]")
 
     def check_kept(self, cases, *options):
         """`record` fails if its file ends in another way than the run."""

@@ -10,4 +10,4 @@ ETCD = "--on", "sim:etcd"
 
 class Case(BaseCase):
     def scenario(self, head, *steps):
-        return self.write_scenario(head, *steps, name="own", version=1)
+        return self.write_scenario(head, *steps, name="own")

@@ -15,7 +15,7 @@ import xml.etree.ElementTree
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import BaseCase
 
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: over
 members: [n1, n2, n3]
 leader: n1

@@ -28,7 +28,7 @@ DEAD = ("at: 1s, crash: [n1, n2]", "start: {member: n1, dir: empty}", "after: 5s
 
 class Case(BaseCase):
     def scenario(self, *steps, members=3, rest=""):
-        return self.write_scenario(f"members: {members}\n{rest}", *steps, version=1)
+        return self.write_scenario(f"members: {members}\n{rest}", *steps)
 
     def outcome(self, *words, code=0):
         return self.json("run", *words, code=code)["outcome"]

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-SCENARIO = """version: 1
+SCENARIO = """version: 2
 scenario: far
 members: [n1, n2, n3]
 leader: n1

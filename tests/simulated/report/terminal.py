@@ -16,7 +16,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import QUORATE, BaseCase
 from support.terminal import in_pipe, on_terminal
 
-TWO_FAILURES = """version: 1
+TWO_FAILURES = """version: 2
 scenario: wrong
 members: 3
 load: {rate: 5/s}
@@ -71,7 +71,7 @@ class Campaign(BaseCase):
 
     def write_failing(self, name, key):
         step = f"{{at: 1s, ctl: get {key}, expect: {{contains: b}}}}"
-        pathlib.Path(f"{name}.yaml").write_text(f"version: 1\nscenario: {name}\nmembers: 1\ntimeline: [{step}]\n")
+        pathlib.Path(f"{name}.yaml").write_text(f"version: 2\nscenario: {name}\nmembers: 1\ntimeline: [{step}]\n")
 
     def test_a_pass_is_short_and_ends_with_the_result(self):
         lines = on_terminal("campaign", "leader-crash", "--seeds=1..3").splitlines()
@@ -164,7 +164,7 @@ class Campaign(BaseCase):
         self.assertNotRegex(said, "culprit|more seeds")
 
     def test_a_family_of_checks_that_is_off_has_a_line(self):
-        pathlib.Path("one.yaml").write_text("version: 1\nscenario: one\nmembers: 1\nuntil: 1s\n")
+        pathlib.Path("one.yaml").write_text("version: 2\nscenario: one\nmembers: 1\nuntil: 1s\n")
         said = on_terminal("campaign", "one.yaml", "--on", "sim:quorated")
         self.assertIn("Raft messages are not checked, because only those of etcd can be decoded", said)
 

@@ -19,7 +19,7 @@ FILE, DB = f"s{ODD}\udcff.yaml", f"r{ODD}.db"
 
 def write_scenario(path, value, **more):
     steps = [{"at": "1s", "ctl": ["put", "k", value]}, {"at": "2s", "ctl": ["get", "k"], "expect": {"stdout": value}}]
-    scenario = {"version": 1, "scenario": "s", "members": 1, "timeline": steps, "until": "3s", "settle": "none", **more}
+    scenario = {"version": 2, "scenario": "s", "members": 1, "timeline": steps, "until": "3s", "settle": "none", **more}
     pathlib.Path(path).write_text(json.dumps(scenario, indent=1))
 
 

@@ -52,8 +52,8 @@ def runs_of_each_verdict():
 def default_flags():
     """Returns each flag of etcd whose default is a number, a duration or a boolean, with that default."""
     defaults = dict(re.findall(r"(?m)^  --([a-z0-9-]+) '?(\d+[a-z]{0,2}|true|false)'?$", etcd_help()))
-    # Quorate refuses TLS flags, and turns pre-vote on unless a scenario sets it.
-    return {flag: value for flag, value in defaults.items() if not re.search("cert|tls|san-verification|proxy|pre-vote", flag)}
+    # Quorate refuses TLS flags.
+    return {flag: value for flag, value in defaults.items() if not re.search("cert|tls|san-verification|proxy", flag)}
 
 
 class Flags(Case):

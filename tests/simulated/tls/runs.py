@@ -27,7 +27,7 @@ class Case(BaseCase):
 
     def scenario(self, *steps, members=3, head=""):
         keys = f"members: {members}\ntls: true\nsettle: 2m\n{head}"
-        return self.write_scenario(keys, "at: 0s", *steps, name="own", version=1)
+        return self.write_scenario(keys, "at: 0s", *steps, name="own")
 
     def plain(self, text, members="[n1, n2, n3]"):
         """Writes a scenario without `tls`."""

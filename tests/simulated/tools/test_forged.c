@@ -30,7 +30,7 @@ struct forgery {
 static void begin(struct forgery *g, enum etcdctl_kind kind)
 {
     setup(&g->f,
-          "version: 1\nscenario: t\nmembers: 1\n"
+          "version: 2\nscenario: t\nmembers: 1\n"
           "timeline: [{calls: {Put: {key: a, value: x}, times: 3}}]\n",
           false);
     go(&g->f);

@@ -515,7 +515,6 @@ static void syn_event(struct engine_event *event)
     struct conn *conn = container_of(event, struct conn, syn);
     struct pipe *pipe = &conn->end[0].out;
     if (link_holds(pipe->link)) {
-        wait_note_held(pipe);
         conn->waiter.kick = syn_kick;
         link_wait(pipe->link, &conn->waiter);
         return;

@@ -173,8 +173,7 @@ struct wait {
     int64_t open_ns;
     bool by_cut;
     bool is_reported;
-    size_t number;   /* that the observer has given it */
-    int64_t held_ns; /* without tcp_backoff: since when a partition holds something; 0: none does */
+    size_t number; /* that the observer has given it */
 };
 
 struct pipe {
@@ -472,12 +471,8 @@ void wait_end(struct pipe *pipe);
 void wait_note_close(struct net_end *end);
 /* To be called when an end has failed by a reset of which its peer does not know. */
 void wait_note_reset(struct net_end *end);
-/* To be called when a link holds back something of the pipe, or an acknowledgement for it. */
-void wait_note_held(struct pipe *pipe);
 /* To be called when faults have begun or ended, or a machine was switched on or off. */
 void waits_update(struct net *net);
-/* To be called when faults have ended. */
-void waits_report_skipped(struct net *net);
 
 /* timers.c */
 /* Starts the limit for an acknowledgement, if the end waits for one in vain. */

@@ -259,8 +259,7 @@ int64_t link_resume_delay(struct link *link)
 {
     const struct net_options *o = &link->net->options;
     /* Without tcp_backoff, this time stands for the retransmission after a partition. */
-    return o->releases_delayed && o->tcp_backoff ? link_latency(link)
-                                                 : rng_range(&link->rng, MS_NS, o->resume_max_ns);
+    return o->tcp_backoff ? link_latency(link) : rng_range(&link->rng, MS_NS, o->resume_max_ns);
 }
 
 static void fault_fate(struct link *link, struct fault_here *here, size_t len, bool is_record,
@@ -480,13 +479,12 @@ bool net_heal(struct net *net, const char *label)
     if (had_rate) {
         rates_release_all(net);
     }
-    if (had_delay && net->options.releases_delayed) {
+    if (had_delay) {
         delays_release_all(net);
     }
     if (found) {
         net->fault_changes++;
         waits_update(net);
-        waits_report_skipped(net);
         kick_all(net);
     }
     return found;

@@ -140,7 +140,6 @@ int net_send(struct net_end *end, struct slice record)
     if (fate.rejecter != NULL && fate.rejecter->reject_resets && link_is_open(link)) {
         end_reset_alone(end);
     }
-    wait_note_held(pipe);
     bool is_silent = net->options.tcp_backoff && retransmit_holds_record(pipe);
     if (fate.lost || is_silent || link->blocked > 0 || !net->machines[link->to].up) {
         net->counts.records_lost++;

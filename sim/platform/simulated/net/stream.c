@@ -88,9 +88,6 @@ bool pipe_has_unread(const struct pipe *pipe)
 static void stall(struct pipe *pipe)
 {
     pipe->stalled = true;
-    if (!list_empty(&pipe->segments)) {
-        wait_note_held(pipe);
-    }
     link_wait(pipe->link, &pipe->waiter);
     timers_note_wait(pipe->from);
 }
@@ -460,7 +457,6 @@ static void give_credit(struct pipe *pipe, size_t len)
     struct link *back = pipe->to->out.link;
     if (!link_is_open(back)) {
         pipe->withheld += len;
-        wait_note_held(pipe);
         link_wait(back, &pipe->back);
         timers_note_wait(pipe->from);
         return;

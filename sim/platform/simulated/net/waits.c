@@ -1,5 +1,5 @@
 /* Tells the observer when a connection waits for a retransmission although its links pass packets
- * (struct tcp_wait), and without tcp_backoff how long it would have waited. */
+ * (struct tcp_wait). */
 #include "base/macros.h"
 #include "impl.h"
 
@@ -120,14 +120,6 @@ static bool awaits_probe(const struct conn *conn)
            dialer->timers.idle_ns <= TCP_RTO_MAX_NS;
 }
 
-/* True if a fault that has ended still delays data of the pipe, as without releases_delayed. */
-static bool has_delayed_data(const struct pipe *pipe)
-{
-    const struct link *link = pipe->link;
-    const int64_t usual_ns = link->net->options.latency_max_ns + link->distance_high_ns;
-    return link->fault_count == 0 && pipe->last_ns > link->net->engine->now_ns + usual_ns;
-}
-
 static bool is_recovering(const struct conn *conn)
 {
     const struct pipe *there = &conn->end[0].out;
@@ -141,7 +133,7 @@ static bool is_recovering(const struct conn *conn)
     }
     return engine_is_set(&there->retransmit.timer) ||
            (engine_is_set(&back->retransmit.timer) && !back->retransmit.has_given_up) ||
-           awaits_probe(conn) || has_delayed_data(there) || has_delayed_data(back);
+           awaits_probe(conn);
 }
 
 bool net_is_recovering(const struct net *net, uint32_t from, uint32_t to)
@@ -153,49 +145,6 @@ bool net_is_recovering(const struct net *net, uint32_t from, uint32_t to)
         }
     }
     return false;
-}
-
-/* Without tcp_backoff -------------------------------------------------------------------------- */
-
-static bool is_partitioned(const struct pipe *pipe)
-{
-    return pipe->link->blocked > 0 || pipe->to->out.link->blocked > 0;
-}
-
-void wait_note_held(struct pipe *pipe)
-{
-    if (pipe->wait.held_ns == 0 && is_partitioned(pipe) && !net_of(pipe)->options.tcp_backoff) {
-        pipe->wait.held_ns = net_of(pipe)->engine->now_ns;
-    }
-}
-
-/* Returns the time from now until the next retransmission of the packet lost at held_ns. */
-static int64_t silence_ns(const struct pipe *pipe)
-{
-    int64_t now_ns = net_of(pipe)->engine->now_ns;
-    int64_t at_ns = pipe->wait.held_ns;
-    for (uint32_t count = 0; at_ns < now_ns; count++) {
-        at_ns = is_handshake(pipe) ? tcp_syn_retry_ns(at_ns, count)
-                                   : tcp_data_retry_ns(at_ns, retransmit_rto_ns(pipe), count);
-    }
-    return at_ns - now_ns;
-}
-
-void waits_report_skipped(struct net *net)
-{
-    list_each (it, &net->conns) {
-        struct conn *conn = container_of(it, struct conn, link);
-        for (int i = 0; i < 2; i++) {
-            struct pipe *pipe = &conn->end[i].out;
-            if (pipe->wait.held_ns == 0 || is_partitioned(pipe)) {
-                continue;
-            }
-            if (net->observer != NULL && !end_is_gone(&conn->end[0])) {
-                net->observer->skipped(net->observer, silence_ns(pipe));
-            }
-            pipe->wait.held_ns = 0;
-        }
-    }
 }
 
 void net_observe(struct net *net, struct tcp_observer *observer)

@@ -13,7 +13,7 @@ struct scenario;
 struct target;
 
 enum added_flag {
-    ADDED_PRE_VOTE,    /* scenarios assume the default of quorated and etcd 3.5 */
+    ADDED_PRE_VOTE,    /* only in stored runs: releases up to 0.12 added it */
     ADDED_LOGGER,      /* checks read the structured log */
     ADDED_BCRYPT_COST, /* else the passwords of `audit: full` cost more than the run */
     ADDED_FLAGS

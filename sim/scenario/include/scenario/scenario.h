@@ -221,7 +221,6 @@ struct scenario {
     int64_t sync_max_ns;
     int64_t sync_min_ns; /* in the simulator; it counts only up to sync_max_ns */
     enum file_system file_system;
-    unsigned version; /* of the format; from 2 on, `tcp_backoff` is the default */
     bool tcp_backoff; /* partitions drop packets; see net/net.h */
     bool tcp_backoff_given;
     const struct tree *root;     /* the file, with the values of this case */

@@ -17,6 +17,9 @@ static const char *version_of(const struct journal *journal, size_t member, int6
 
 const char *etcd_flag_default(const char *name, int minor)
 {
+    if (minor == 4 && strcmp(name, "pre-vote") == 0) {
+        return "false";
+    }
     return minor >= 6 && strcmp(name, "snapshot-count") == 0 ? "10000" : NULL;
 }
 

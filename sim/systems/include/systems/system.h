@@ -55,7 +55,6 @@ struct system {
     bool removes_last_voter;    /* it does not refuse that without the strict check */
     bool needs_tls_srv_records; /* discovery by DNS fails without SRV records for TLS */
     bool needs_three_voters;    /* smaller clusters need not work */
-    int pre_vote_since_minor;   /* pre-vote is the default from this minor version on */
 
     /* Timing */
     bool has_known_timeouts;     /* the deadlines of a leader follow from the members' flags */

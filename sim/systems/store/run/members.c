@@ -8,7 +8,6 @@ void store_prepare(struct journal *journal, struct platform *platform)
 {
     journal->system_state = platform->driver_record;
     journal->oracle.bound_ns = journal->options.target->driver->recovery_ns;
-    journal->oracle.pre_vote = false;
     for (size_t i = 0; i < journal->s->member_count; i++) {
         struct member_spec *spec = &journal->s->members[i];
         if (spec->startable) {

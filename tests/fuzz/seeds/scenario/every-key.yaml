@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: every-key
 about: text
 members: {n1: {peer: 10.1.1.1:2380, client: "http://10.1.1.1:2379", flags: {log-level: debug}}, n2: , n3: }

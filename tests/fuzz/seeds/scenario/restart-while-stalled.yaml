@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: restart-while-stalled
 about: |
   A stalled member is restarted, which many try first. It makes things worse: a member serves only

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stall-cure-start-member
 about: |
   The cure of the two-member stall that loses nothing: start the added member with the settings that

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: two-member-stall
 about: |
   A one-member cluster adds a member that nobody starts. Quorum is 2 from the commit of that change:

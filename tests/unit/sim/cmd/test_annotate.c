@@ -2,7 +2,7 @@
 #include "program.h"
 
 #define HEAD                                                                          \
-    "version: 1\nmembers: {node01: {peer: 192.168.0.61:2380}}\nprobe: {put: 500ms}\n" \
+    "version: 2\nmembers: {node01: {peer: 192.168.0.61:2380}}\nprobe: {put: 500ms}\n" \
     "until: 6s\nsettle: none\n"
 #define FAILING "timeline:\n  - {at: 1s, ctl: get color, expect: {stdout: \"100%\\n\"}}\n"
 

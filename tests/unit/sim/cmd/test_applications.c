@@ -4,7 +4,7 @@
 
 #include "support/evidence.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: 1\nuntil: 3s\n"
+#define HEAD "version: 2\nscenario: t\nmembers: 1\nuntil: 3s\n"
 
 static void test_an_instance_may_only_end_as_the_file_expects(void **state)
 {
@@ -48,7 +48,7 @@ static void test_a_run_in_which_no_instance_leads_is_undecided_unless_that_is_ex
     assert_int_equal(quorate("run t.yaml --app 'job=echo leading; sleep 9'"), 0);
 }
 
-#define ALONE "version: 1\nscenario: t\nmembers: []\nuntil: 3s\n"
+#define ALONE "version: 2\nscenario: t\nmembers: []\nuntil: 3s\n"
 
 /* Runs t.yaml with this script as the application `job`. */
 static void assert_job(const char *script, int code, const char *text)

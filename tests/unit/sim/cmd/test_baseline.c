@@ -150,7 +150,7 @@ static void test_the_recording_of_a_random_run_is_saved_and_fails_again(void **s
     /* The recording replaces itself, but not the scenario that `shrink` has made of it. */
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=never"), 1);
     assert_says("run quorate-failures/t-1.yaml --seed ");
-    write_file("quorate-failures/t-1.yaml", "version: 1\nscenario: t-1\nfrom: {seed: 1}\n");
+    write_file("quorate-failures/t-1.yaml", "version: 2\nscenario: t-1\nfrom: {seed: 1}\n");
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=never"), 1);
     assert_says("run quorate-failures/t-1.2.yaml --seed ");
     assert_int_equal(shell("grep -qx 'scenario: t-1' quorate-failures/t-1.yaml"), 0);
@@ -200,7 +200,7 @@ static void test_an_inherited_cause_does_not_hide_a_new_one(void **state)
 {
     (void)state;
     assert_int_equal(shell("sed 's/$key = a/& -o $key = c/' always >worse && chmod +x worse"), 0);
-    write_file("v.yaml", "version: 1\nscenario: v\nmembers: 1\nsettle: none\nuntil: 300ms\n"
+    write_file("v.yaml", "version: 2\nscenario: v\nmembers: 1\nsettle: none\nuntil: 300ms\n"
                          "vary: {words: {a1: {k: a}, a2: {k: a}, a3: {k: a}, a4: {k: a}, "
                          "a5: {k: a}, new: {k: c}}}\ntimeline:\n  - {ctl: put b 1}\n"
                          "  - {ctl: \"put ${k} 1\", expect: ok, as: write}\n");
@@ -217,7 +217,7 @@ static void test_the_runs_of_a_recording_end_soon_after_its_failure(void **state
     (void)state;
     assert_int_equal(
         shell("sed 's/-f $file/& -a ${key#load} = $key/' never >lossy && chmod +x lossy"), 0);
-    write_file("l.yaml", "version: 1\nscenario: l\nmembers: 1\nsettle: none\nuntil: 9s\n"
+    write_file("l.yaml", "version: 2\nscenario: l\nmembers: 1\nsettle: none\nuntil: 9s\n"
                          "load: {clients: 1, mix: {put: 1, get: 1}, keys: 1, rate: 10/s}\n");
     assert_int_equal(
         quorate("campaign l.yaml --seeds 1..1 --on sim:store=lossy --baseline sim:store=never"), 1);
@@ -281,7 +281,7 @@ static void test_open_failures_run_first_until_they_are_fixed_or_accepted(void *
 static void test_the_report_follows_the_files_of_an_application(void **state)
 {
     (void)state;
-    write_file("a.yaml", "version: 1\nscenario: a\nmembers: 1\nuntil: 1s\n");
+    write_file("a.yaml", "version: 2\nscenario: a\nmembers: 1\nuntil: 1s\n");
     write_file("main.sh", ". ./library.sh\n");
     write_file("library.sh", "exit 3\n");
     assert_int_equal(quorate("campaign a.yaml --seeds 1..1 --db a.db -- sh main.sh"), 7);
@@ -304,7 +304,7 @@ static void test_accepting_a_failed_test_does_not_accept_another(void **state)
         {"not ok 12 - renews\n", "renews"},
         {"Exception in thread \"main\" java.io.IOException: 17\n", "java.io.IOException"}};
     char expected[128];
-    write_file("a.yaml", "version: 1\nscenario: a\nmembers: 1\nuntil: 1s\n");
+    write_file("a.yaml", "version: 2\nscenario: a\nmembers: 1\nuntil: 1s\n");
     write_file("main.sh", "cat lines; exit 1\n");
     for (size_t i = 0; i < sizeof(suites) / sizeof(suites[0]); i++) {
         write_file("lines", suites[i].lines);

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 
 #define HEAD                                                                          \
-    "version: 1\nmembers: {node01: {peer: 192.168.0.61:2380}}\nprobe: {put: 500ms}\n" \
+    "version: 2\nmembers: {node01: {peer: 192.168.0.61:2380}}\nprobe: {put: 500ms}\n" \
     "until: 6s\nsettle: none\n"
 #define PASSING "timeline:\n  - {at: 1s, ctl: put color blue, expect: ok}\n"
 #define FAILING "timeline:\n  - {at: 1s, ctl: get color, expect: {stdout: \"x\\n\"}}\n"
@@ -275,7 +275,7 @@ static void test_failures_are_listed_with_the_flags_that_their_seeds_drew(void *
 {
     char drew[64];
     (void)state;
-    write_file("drawn.yaml", "version: 1\nscenario: drawn\nmembers: [n1]\nswarm: true\nuntil: 1s\n"
+    write_file("drawn.yaml", "version: 2\nscenario: drawn\nmembers: [n1]\nswarm: true\nuntil: 1s\n"
                              "load: {rate: 10/s}\nnemesis: {crash: {mean-every: 1h, for: 1s}}\n"
                              "timeline:\n  - {at: 0s, ctl: put a 1, expect: {error: none}}\n");
     assert_exit(7, "run drawn.yaml --seed 2");
@@ -457,7 +457,7 @@ static void test_unreached_probe_fails_unless_it_is_listed_with_a_reason(void **
 static void test_the_focus_of_runs_is_summed_up_and_stored(void **state)
 {
     (void)state;
-    write_file("focus.yaml", "version: 1\nscenario: focus\nmembers: 1\nswarm: {calm: 1}\n"
+    write_file("focus.yaml", "version: 2\nscenario: focus\nmembers: 1\nswarm: {calm: 1}\n"
                              "load: {rate: 10/s}\nuntil: 4s\n");
     assert_exit(0, "campaign focus.yaml --seeds 1..3 --db focus.db");
     assert_says("\n  calm           3       0       100% ");

@@ -3,7 +3,7 @@
 
 #include "support/evidence.h"
 
-#define HEAD  "version: 1\nscenario: t\nmembers: 3\nuntil: 6s\n"
+#define HEAD  "version: 2\nscenario: t\nmembers: 3\nuntil: 6s\n"
 #define GET   "quoratectl get a"
 #define PUT   "quoratectl put a 1"
 #define CRASH "timeline: [{at: 2s, crash: leader, for: 1s}]\n"
@@ -179,7 +179,7 @@ static void test_a_history_has_to_read_a_value_from_another_host_after_the_first
         run_script("t=$(date +%s%N); sleep 3; " GET "; sh call put $t; sh call get $t; sleep 99"),
         6);
     assert_says("began after a write had returned");
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 3\nuntil: 9s\napps: {w: {}}\n" CRASH);
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: 3\nuntil: 9s\napps: {w: {}}\n" CRASH);
     write_file("lost", "printf "
                        "'{\"client\":\"c%s\",\"key\":\"y\",\"op\":\"put\",\"value\":\"%s\","
                        "\"call\":%s}\\n' $1 $1 $(date +%s%N) >>$QUORATE_HISTORY");
@@ -188,7 +188,7 @@ static void test_a_history_has_to_read_a_value_from_another_host_after_the_first
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sh w.sh'"), 6);
     assert_says("a write in the history that is acknowledged after the first fault");
     write_file("t.yaml",
-               "version: 1\nscenario: t\nmembers: []\nuntil: 6s\napps: {w: {}, server: {}}\n"
+               "version: 2\nscenario: t\nmembers: []\nuntil: 6s\napps: {w: {}, server: {}}\n"
                "timeline: [{at: 2s, partition: {isolate: server}}]\n");
     assert_int_equal(run("run t.yaml --app server='sleep 99' "
                          "--app w='sh call put; sleep 3; sh call get; sleep 99'"),
@@ -267,7 +267,7 @@ static void test_writes_to_an_isolated_leader_are_no_outage_beside_an_applicatio
 {
     (void)state;
     write_file("t.yaml",
-               "version: 1\nscenario: t\nmembers: 3\napps: {w: {}}\nuntil: 9s\n"
+               "version: 2\nscenario: t\nmembers: 3\napps: {w: {}}\nuntil: 9s\n"
                "nemesis: {partition: {mean-every: 4s, for: 20s, kinds: [burst], hits: members}}\n");
     for (int seed = 1; seed <= 3; seed++) {
         assert_int_equal(shell("%s run t.yaml --seed %d --app w='sleep 99'", QUORATE_BIN, seed), 0);

@@ -3,7 +3,7 @@
 
 #include <sqlite3.h>
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 12s\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 12s\n"
 #define APP  "load: {name: app, rate: 20/s open}\n"
 /* The followers notice the crash after one to two election timeouts. */
 #define CRASH HEAD APP "timeline: [{at: 5s, crash: n1}]\n"

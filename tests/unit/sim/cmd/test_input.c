@@ -1,7 +1,7 @@
 /* Every file, option and line that a user gives is used, or named in a warning. */
 #include "program.h"
 
-#define HEAD    "version: 1\nmembers: [n1]\nsettle: none\n"
+#define HEAD    "version: 2\nmembers: [n1]\nsettle: none\n"
 #define PASSING "timeline:\n  - {at: 1s, ctl: put a 1, expect: ok}\n"
 #define FAILING PASSING "  - {at: 2s, ctl: get a, expect: {contains: \"\\e[2J\"}}\n"
 

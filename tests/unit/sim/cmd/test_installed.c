@@ -10,7 +10,7 @@ static int install(void **state)
         return -1;
     }
     write_file("p/share/quorate/scenarios/one-put.yaml",
-               "version: 1\nscenario: one-put\nabout: |\n  One client writes\n  one value. Then it "
+               "version: 2\nscenario: one-put\nabout: |\n  One client writes\n  one value. Then it "
                "ends.\nmembers: [n1]\ntimeline:\n  - {at: 1s, ctl: put a b, expect: ok}\n");
     return 0;
 }
@@ -27,7 +27,7 @@ static void test_installed_scenario_is_found_by_name(void **state)
 static void test_file_of_the_same_name_is_preferred(void **state)
 {
     (void)state;
-    write_file("one-put", "version: 1\n");
+    write_file("one-put", "version: 2\n");
     assert_int_equal(shell("p/bin/quorate run one-put"), 2);
     assert_int_equal(unlink("one-put"), 0);
 }
@@ -50,7 +50,7 @@ static void test_questions_are_listed_and_found_without_their_folder(void **stat
     (void)state;
     assert_int_equal(shell("mkdir p/share/quorate/scenarios/questions"), 0);
     write_file("p/share/quorate/scenarios/questions/why.yaml",
-               "version: 1\nscenario: why\nabout: Why? Because.\nmembers: 1\nuntil: 1s\n");
+               "version: 2\nscenario: why\nabout: Why? Because.\nmembers: 1\nuntil: 1s\n");
     assert_int_equal(shell("p/bin/quorate scenario list --json"), 0);
     assert_says("\"name\":\"questions/why\"");
     assert_says("\"about\":\"Why?\"");
@@ -82,7 +82,7 @@ static void test_folder_is_found_by_its_name_and_by_its_path_in_the_sources(void
     (void)state;
     assert_int_equal(shell("mkdir p/share/quorate/scenarios/etcd"), 0);
     write_file("p/share/quorate/scenarios/etcd/etcd-bug.yaml",
-               "version: 1\nscenario: etcd-bug\nabout: A bug.\nmembers: 1\nuntil: 1s\n");
+               "version: 2\nscenario: etcd-bug\nabout: A bug.\nmembers: 1\nuntil: 1s\n");
     assert_int_equal(shell("p/bin/quorate campaign scenarios/etcd --seeds 1 --verbose"), 0);
     assert_says("scenarios/etcd is not in this directory; using /");
     assert_says("etcd-bug");
@@ -138,7 +138,7 @@ static void test_printed_commands_use_the_name_of_a_shipped_scenario(void **stat
 {
     (void)state;
     write_file("p/share/quorate/scenarios/wrong.yaml",
-               "version: 1\nscenario: wrong\nmembers: [n1]\n"
+               "version: 2\nscenario: wrong\nmembers: [n1]\n"
                "timeline: [{at: 1s, ctl: get a, expect: {contains: b}}]\n");
     assert_int_equal(shell("p/bin/quorate run wrong"), 7);
     assert_says("quorate run wrong --seed 1");

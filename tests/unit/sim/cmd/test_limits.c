@@ -1,7 +1,7 @@
 /* Limits of the machine and settings of the parent process are not blamed on the server. */
 #include "program.h"
 
-#define HEAD "version: 1\nscenario: s\nflags: {election-timeout: 500, heartbeat-interval: 50}\n"
+#define HEAD "version: 2\nscenario: s\nflags: {election-timeout: 500, heartbeat-interval: 50}\n"
 
 static int begin(void **state)
 {

@@ -103,7 +103,7 @@ static void test_a_failure_without_a_baseline_stays_open_too(void **state)
 
 /* A botched fix: the write succeeds, and in half of the runs the one before it fails. */
 #define BOTCHED_SCENARIO                                                           \
-    "version: 1\nscenario: t\nmembers: 1\nsettle: none\nuntil: 300ms\ntimeline:\n" \
+    "version: 2\nscenario: t\nmembers: 1\nsettle: none\nuntil: 300ms\ntimeline:\n" \
     "  - {ctl: put b 1, expect: ok, as: other}\n  - {ctl: put a 1, expect: ok, as: write}\n"
 
 /* Returns a seed with which the build passes, so that only retests can show its failure. */

@@ -1,7 +1,7 @@
 /* What the output of a run says about outages, and about requests that reached no member. */
 #include "program.h"
 
-#define HEAD    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define HEAD    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
 #define ISOLATE "{at: 1s, partition: {isolate: n3}, for: 8s}"
 
 /* Runs the scenario, and joins the lines of its output. */
@@ -155,7 +155,7 @@ static void test_voters_are_counted_at_the_end_of_the_timeline(void **state)
 static void test_shrink_keeps_the_requests_that_show_an_outage(void **state)
 {
     (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 3s\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1]\nuntil: 3s\n"
                          "load: {mix: {put: 1}, rate: 5/s open, timeout: 100ms}\n"
                          "timeline: [{at: 500ms, pause: n1, for: 1500ms}]\n"
                          "expect: [{at: end, longest-write-outage: <= 800ms}]\n");

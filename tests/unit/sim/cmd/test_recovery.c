@@ -454,17 +454,13 @@ static void test_each_group_of_a_load_has_to_be_served(void **state)
     assert_int_equal(run("run t.yaml"), 0);
 }
 
-static void test_a_refused_group_only_warns_in_version_1(void **state)
+static void test_a_refused_group_is_also_undecided_in_version_1(void **state)
 {
     (void)state;
     write_file("t.yaml", GROUPS("rate: 1/s"));
-    assert_int_equal(run("run t.yaml"), 6);
-    BEYOND(EXEMPTION_LOAD_OF_VERSION_1);
     assert_int_equal(shell("sed -i 's/^version: 2/version: 1/' t.yaml"), 0);
-    assert_int_equal(run("run t.yaml"), 0);
+    assert_int_equal(run("run t.yaml"), 6);
     assert_says("no request of other succeeded");
-    assert_int_equal(run("run t.yaml --json"), 0);
-    EXEMPTED(EXEMPTION_LOAD_OF_VERSION_1);
 }
 
 static void test_a_load_that_logs_in_can_be_recorded(void **state)
@@ -514,7 +510,7 @@ int main(void)
         cmocka_unit_test(test_an_application_does_not_make_up_for_a_suite_that_skips_its_tests),
         cmocka_unit_test(test_a_command_that_tests_an_application_needs_no_member),
         cmocka_unit_test(test_each_group_of_a_load_has_to_be_served),
-        cmocka_unit_test(test_a_refused_group_only_warns_in_version_1),
+        cmocka_unit_test(test_a_refused_group_is_also_undecided_in_version_1),
         cmocka_unit_test(test_a_load_that_logs_in_can_be_recorded),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);

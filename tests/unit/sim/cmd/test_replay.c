@@ -6,7 +6,7 @@
 #include "support/seeds.h"
 
 #define FALSE_HOPE                                                                             \
-    "version: 1\nscenario: false-hope\nmembers: {node01: {peer: 192.168.0.61:2380}}\n"         \
+    "version: 2\nscenario: false-hope\nmembers: {node01: {peer: 192.168.0.61:2380}}\n"         \
     "timeline:\n"                                                                              \
     "  - {at: 2s, ctl: \"member add infra2 --peer-urls=http://10.0.1.11:2380\", expect: ok}\n" \
     "  - {when: leader == none, within: 5s}\n"                                                 \
@@ -173,7 +173,7 @@ static void test_only_a_run_of_another_build_may_differ(void **state)
     change("old.db", "UPDATE run SET text = ''");
     assert_int_equal(quorate("replay --db old.db"), 2);
     assert_says("only its summary was kept; run it again: quorate run ");
-    change("old.db", "UPDATE run SET text = 'version: 1\nstranger: x\n'");
+    change("old.db", "UPDATE run SET text = 'version: 2\nstranger: x\n'");
     assert_int_equal(quorate("replay --db old.db"), 2);
     assert_says("unknown key \"stranger\"");
 }
@@ -195,7 +195,7 @@ static void test_replay_that_differs_names_changed_libraries(void **state)
 }
 
 #define CASES                                                                  \
-    "version: 1\nscenario: both\nmembers: [n1, n2, n3]\nprobe: {put: 200ms}\n" \
+    "version: 2\nscenario: both\nmembers: [n1, n2, n3]\nprobe: {put: 200ms}\n" \
     "vary: {victim: {first: {who: n1}, second: {who: n2}}}\n"                  \
     "timeline:\n  - {at: 1s, crash: \"${who}\", for: 1s}\nuntil: 4s\nsettle: none\n"
 
@@ -256,7 +256,7 @@ static void test_calls_are_listed_with_their_fields(void **state)
 {
     (void)state;
     write_file("calls.yaml",
-               "version: 1\nscenario: calls\nmembers: [n1, n2]\nsettle: none\ntimeline:\n"
+               "version: 2\nscenario: calls\nmembers: [n1, n2]\nsettle: none\ntimeline:\n"
                "  - {at: 0s, via: n1, calls: [{LeaseGrant: {TTL: 60, ID: 171}},\n"
                "      {Txn: {success: [{request_put: {key: b, value: x, lease: 171}}]}}]}\n"
                "  - {at: 1s, via: n2, calls: [{Range: {key: a, range_end: c}}]}\n"

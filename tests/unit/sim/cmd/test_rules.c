@@ -4,7 +4,7 @@
 
 #include <sqlite3.h>
 
-#define HEAD    "version: 1\nscenario: t\nprobe: {put: 500ms}\nuntil: 4s\n"
+#define HEAD    "version: 2\nscenario: t\nprobe: {put: 500ms}\nuntil: 4s\n"
 #define UNEQUAL HEAD "members: {n1: {}, n2: {flags: {election-timeout: 1001}}, n3: {}}\n"
 #define FAILING HEAD "members: 1\nexpect: [{at: end, voters: 2}]\n"
 

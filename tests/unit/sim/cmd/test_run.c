@@ -59,7 +59,7 @@ static void test_scenario_of_a_fixed_bug_passes(void **state)
 static void test_restarted_member_without_a_leader_is_not_drawn_as_down(void **state)
 {
     (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
                          "flags: {election-timeout: 10000}\ntimeline:\n"
                          "  - {at: 1s, partition: {isolate: n2}}\n"
                          "  - {at: 2s, crash: n2, for: 1s}\n");
@@ -70,7 +70,7 @@ static void test_restarted_member_without_a_leader_is_not_drawn_as_down(void **s
 static void test_running_watch_is_shown_with_its_events(void **state)
 {
     (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 3s\ntimeline:\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1]\nuntil: 3s\ntimeline:\n"
                          "  - {at: 1s, ctl: watch a}\n"
                          "  - {at: 1s, ctl: watch b}\n"
                          "  - {at: 2s, ctl: put a 1}\n");
@@ -84,7 +84,7 @@ static void test_the_story_folds_the_warm_up_and_tells_when_a_call_was_sent(void
 {
     (void)state;
     write_file("t.yaml",
-               "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\n"
+               "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\n"
                "timeline:\n  - {at: 0s, ctl: put a 1}\n"
                "  - {at: 500ms, via: n1, calls: [1s, {Range: {key: a, count_only: true}}]}\n"
                "  - {at: 1s, pause: n3, for: 200ms}\n");
@@ -100,7 +100,7 @@ static void test_the_story_folds_the_warm_up_and_tells_when_a_call_was_sent(void
 static void test_long_output_is_whole_in_the_story_and_in_json(void **state)
 {
     (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2, n3]\ntimeline:\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1, n2, n3]\ntimeline:\n"
                          "  - {at: 1s, ctl: member list}\n");
     assert_int_equal(quorate("run t.yaml"), 0);
     assert_says(" ...\"\n                   (--verbose shows all of the output)\n");
@@ -117,7 +117,7 @@ static void test_long_output_is_whole_in_the_story_and_in_json(void **state)
 static void test_broken_stream_is_shown_with_the_time_of_the_break(void **state)
 {
     (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\ntimeline:\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\ntimeline:\n"
                          "  - {at: 1s, calls: [{Watch: {create_request: {key: k}}}, 8s]}\n"
                          "  - {at: 2s, ctl: put k 1, expect: ok}\n"
                          "  - {at: 4s, crash: n1, for: 1s}\n");
@@ -132,7 +132,7 @@ static void test_outage_that_nobody_measured_is_explained(void **state)
     for (int probed = 0; probed <= 1; probed++) {
         char text[256];
         snprintf(text, sizeof(text),
-                 "version: 1\nscenario: t\nmembers: [n1]\nuntil: 30s\n%stimeline:\n"
+                 "version: 2\nscenario: t\nmembers: [n1]\nuntil: 30s\n%stimeline:\n"
                  "  - {at: 1s, ctl: put a 1}\n  - {at: 2s, crash: n1, for: 20s}\n",
                  probed ? "probe: {put: 500ms}\n" : "");
         write_file("t.yaml", text);
@@ -145,7 +145,7 @@ static void test_outage_that_nobody_measured_is_explained(void **state)
 static void test_clusters_that_run_side_by_side_are_told_apart(void **state)
 {
     (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\ntimeline:\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\ntimeline:\n"
                          "  - {at: 1s, ctl: put a 1}\n"
                          "  - {at: 2s, ctl: 'member add n2 --peer-urls=${n2.peer}'}\n"
                          "  - {start: {member: n2, flags: {initial-cluster: 'n2=${n2.peer}', "
@@ -159,7 +159,7 @@ static void test_clusters_that_run_side_by_side_are_told_apart(void **state)
     assert_says("it lacks 1 write (revision 2), which the old");
     assert_says(": runs on n2; led by n2; last acknowledged put");
     /* A forced cluster that replaces the first one is what the figures are meant to follow. */
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 10s\ntimeline:\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: [n1, n2]\nuntil: 10s\ntimeline:\n"
                          "  - {at: 1s, crash: all}\n"
                          "  - {at: 2s, start: {member: n1, flags: {force-new-cluster: true}}}\n");
     assert_int_equal(quorate("run t.yaml"), 0);
@@ -178,7 +178,7 @@ static void test_no_line_is_wider_than_100_columns(void **state)
 }
 
 #define STALL                                                                                  \
-    "version: 1\nscenario: false-hope\nmembers: {node01: {peer: 192.168.0.61:2380}}\n"         \
+    "version: 2\nscenario: false-hope\nmembers: {node01: {peer: 192.168.0.61:2380}}\n"         \
     "timeline:\n"                                                                              \
     "  - {at: 2s, ctl: \"member add infra2 --peer-urls=http://10.0.1.11:2380\", expect: ok}\n" \
     "  - {when: leader == none, within: 5s}\n"
@@ -215,7 +215,7 @@ static void test_a_false_interval_is_unmet(void **state)
  * allows by default. */
 static void test_an_interval_may_name_its_own_limit(void **state)
 {
-    static const char head[] = "version: 1\nscenario: limit\nmembers: [n1, n2, n3]\nleader: n1\n"
+    static const char head[] = "version: 2\nscenario: limit\nmembers: [n1, n2, n3]\nleader: n1\n"
                                "probe: {put: 1s}\ntimeline:\n"
                                "  - {at: 5s, disk: {member: [n1, n2, n3], slow: 300ms}, for: 5s}\n"
                                "until: 15s\nexpect:\n  - {during: 0s .. 15s, writes: ";
@@ -254,7 +254,7 @@ static void test_all_false_expectations_of_the_end_are_shown(void **state)
     assert_says("\nends.yaml:11:33: writes must be served during 3s .. 12s\n");
 }
 
-#define THREE "version: 1\nscenario: three\nmembers: [n1, n2, n3]\nleader: n1\nsettle: none\n"
+#define THREE "version: 2\nscenario: three\nmembers: [n1, n2, n3]\nleader: n1\nsettle: none\n"
 
 static void test_roles_in_steps_are_shown_with_their_members(void **state)
 {
@@ -335,7 +335,7 @@ static void test_interval_without_requests_is_undecided(void **state)
 static void test_a_run_that_does_nothing_is_stalled(void **state)
 {
     (void)state;
-    write_file("idle.yaml", "version: 1\nscenario: idle\n"
+    write_file("idle.yaml", "version: 2\nscenario: idle\n"
                             "members: {node01: {peer: 192.168.0.61:2380}}\n"
                             "timeline:\n  - {at: 1s, crash: node01}\nsettle: none\n");
     assert_int_equal(quorate("run idle.yaml"), 3);
@@ -346,7 +346,7 @@ static void test_a_run_that_does_nothing_is_stalled(void **state)
 static void test_puts_over_the_quota_are_not_a_stall(void **state)
 {
     (void)state;
-    write_file("full.yaml", "version: 1\nscenario: full\nmembers: 1\nuntil: 3s\n"
+    write_file("full.yaml", "version: 2\nscenario: full\nmembers: 1\nuntil: 3s\n"
                             "flags: {quota-backend-bytes: 65536}\n"
                             "load: {mix: {put: 1}, values: 100KiB, rate: 5/s}\n");
     assert_int_equal(quorate("run full.yaml"), 6);
@@ -373,7 +373,7 @@ static void test_mistakes_are_invalid(void **state)
 static void test_flags_refused_by_quorated_are_mistakes_and_the_reason_is_shown(void **state)
 {
     (void)state;
-    write_file("no.yaml", "version: 1\nscenario: no\nmembers: [n1, n2, n3]\n"
+    write_file("no.yaml", "version: 2\nscenario: no\nmembers: [n1, n2, n3]\n"
                           "flags: {pre-vote: no}\nuntil: 5s\n");
     assert_int_equal(quorate("scenario check no.yaml"), 2);
     assert_says("no.yaml:4:9: quorated refuses its flags: invalid boolean value \"no\" for "
@@ -386,14 +386,14 @@ static void test_flags_refused_by_quorated_are_mistakes_and_the_reason_is_shown(
     assert_says("the same in another process");
     /* With `boot: cold`, steps start the members, and may expect that they refuse. */
     write_file("no.yaml",
-               "version: 1\nscenario: no\nmembers: [n1]\nboot: cold\nflags: {pre-vote: no}\n"
+               "version: 2\nscenario: no\nmembers: [n1]\nboot: cold\nflags: {pre-vote: no}\n"
                "timeline: [{at: 0s, start: n1}]\nuntil: 5s\n");
     assert_int_equal(quorate("run no.yaml"), 3);
     assert_says("exits by itself, code 2");
     assert_says("                   invalid boolean value \"no\" for -pre-vote: parse error\n");
     assert_int_equal(quorate("run no.yaml --trace"), 3);
     assert_says("  n1  stderr   invalid boolean value \"no\" for -pre-vote: parse error  <");
-    write_file("step.yaml", "version: 1\nscenario: step\nmembers: [n1, n2, n3]\ntimeline:\n"
+    write_file("step.yaml", "version: 2\nscenario: step\nmembers: [n1, n2, n3]\ntimeline:\n"
                             "  - {at: 1s, crash: n3}\n"
                             "  - {start: {member: n3, flags: {max-learners: 100}}}\nuntil: 5s\n");
     assert_int_equal(quorate("scenario check step.yaml"), 2);
@@ -503,7 +503,7 @@ static void test_a_run_that_reaches_its_limit_of_events_is_unfinished(void **sta
 static void test_many_cases_end_with_a_summary_and_the_failures(void **state)
 {
     (void)state;
-    write_file("many.yaml", "version: 1\nscenario: many\nmembers: [n1]\nvary: {n: 1..10}\n"
+    write_file("many.yaml", "version: 2\nscenario: many\nmembers: [n1]\nvary: {n: 1..10}\n"
                             "timeline: [{at: 100ms, ctl: put x 1}]\nuntil: 1s\nsettle: none\n"
                             "expect: [{at: end, if: n == 7, voters: 4}]\n");
     assert_int_equal(quorate("run many.yaml"), 7);
@@ -516,7 +516,7 @@ static void test_many_cases_end_with_a_summary_and_the_failures(void **state)
 static void test_the_file_of_a_run_keeps_the_end_of_its_trace(void **state)
 {
     (void)state;
-    write_file("long.yaml", "version: 1\nscenario: long\nmembers: [n1, n2, n3]\n"
+    write_file("long.yaml", "version: 2\nscenario: long\nmembers: [n1, n2, n3]\n"
                             "load: {rate: 50/s}\nuntil: 10s\nexpect: [{at: end, voters: 4}]\n");
     assert_int_equal(quorate("run long.yaml --db end.db --keep-bytes 256KiB"), 7);
     assert_says("without the trace of the first ");

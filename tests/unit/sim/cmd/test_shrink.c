@@ -2,7 +2,7 @@
 #include "program.h"
 
 /* The run fails because n1 is down at the end. */
-static const char text[] = "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 5s\n"
+static const char text[] = "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 5s\n"
                            "load: {clients: 2, rate: 10/s open}\n"
                            "timeline:\n"
                            "  - {at: 1s, pause: n3, for: 200ms}\n"
@@ -59,7 +59,7 @@ static void test_a_search_that_is_cut_short_says_so(void **state)
 static void test_a_run_without_steps_cannot_lose_any(void **state)
 {
     (void)state;
-    write_file("none.yaml", "version: 1\nscenario: none\nmembers: [n1]\nprobe: {put: 500ms}\n"
+    write_file("none.yaml", "version: 2\nscenario: none\nmembers: [n1]\nprobe: {put: 500ms}\n"
                             "until: 3s\nexpect:\n  - {at: end, voters: 2}\n");
     assert_int_equal(quorate("shrink none.yaml -o least.yaml"), 0);
     assert_says("  steps           0 -> 0\n");
@@ -78,7 +78,7 @@ static void test_blame_tells_when_a_rare_failure_became_likely(void **state)
     double to = 0;
     (void)state;
     write_file("rare.yaml",
-               "version: 1\nscenario: rare\nmembers: [n1, n2, n3, n4, n5, n6, n7, n8, n9]\n"
+               "version: 2\nscenario: rare\nmembers: [n1, n2, n3, n4, n5, n6, n7, n8, n9]\n"
                "leader: n9\ntimeline: [{at: 1s, transfer: n1}, {at: 3s, crash: n1}]\nuntil: 8s\n"
                "settle: none\nexpect: [{at: end, roles: {n2: follower}}]\n");
     do {
@@ -110,7 +110,7 @@ static void test_a_run_in_a_results_file_can_be_recorded(void **state)
 static void test_mistakes_are_reported(void **state)
 {
     (void)state;
-    write_file("good.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 1s\n");
+    write_file("good.yaml", "version: 2\nscenario: t\nmembers: [n1]\nuntil: 1s\n");
     assert_int_equal(quorate("shrink good.yaml"), 6);
     assert_says("the run does not fail: pass");
     assert_int_equal(quorate("blame good.yaml"), 6);

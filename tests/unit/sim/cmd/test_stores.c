@@ -95,7 +95,7 @@ static const char driver[] =
     "\"get\"" operations "]" more "}"
 #define USUAL    DESCRIBES(", \"cas\", \"status\"", "")
 #define OPERATED DESCRIBES(", \"status\", \"transfer\", \"wipe\"", "")
-#define HEAD     "version: 1\nscenario: t\nmembers: 3\nprobe: {put: 500ms}\n"
+#define HEAD     "version: 2\nscenario: t\nmembers: 3\nprobe: {put: 500ms}\n"
 #define LOAD(mix, keys) \
     HEAD "until: 3s\nload: {clients: 2, rate: 10/s, mix: {" mix "}, keys: {count: " #keys "}}\n"
 
@@ -139,7 +139,7 @@ static void test_gets_and_swaps_have_to_be_linearizable(void **state)
 static void test_a_relay_waits_for_service_until_the_recovery_time_is_over(void **state)
 {
     (void)state;
-    prepare(USUAL, "version: 1\nscenario: t\nmembers: 1\ntimeline: [{relay: n1}]\n");
+    prepare(USUAL, "version: 2\nscenario: t\nmembers: 1\ntimeline: [{relay: n1}]\n");
     assert_run("dozes --env NAPS=3", 0, "verdict: pass");
     assert_run("dozes --env NAPS=12", 3, "no read has succeeded");
 }
@@ -222,11 +222,11 @@ static void test_what_never_succeeds_leaves_the_run_undecided(void **state)
                      6);
     assert_says("a `put` of load-1 that succeeds after the first fault");
     prepare(DESCRIBES(", \"status\", \"add\"", ""),
-            "version: 1\nscenario: t\nmembers: 1\nuntil: 2s\nprobe: {put: 500ms}\n"
+            "version: 2\nscenario: t\nmembers: 1\nuntil: 2s\nprobe: {put: 500ms}\n"
             "timeline: [{ctl: member add n2 --peer-urls=http://10.0.0.2:2380}]\n");
     assert_run("alone", 6, "no `member add` took effect");
     write_file("t.yaml",
-               "version: 1\nscenario: t\nmembers: 1\nuntil: 12s\nprobe: {put: 500ms}\n"
+               "version: 2\nscenario: t\nmembers: 1\nuntil: 12s\nprobe: {put: 500ms}\n"
                "timeline: [{ctl: member add n2 --peer-urls=http://10.0.0.2:2380}, {start: n2}]\n");
     assert_int_equal(quorate("campaign t.yaml --seeds 1..1 --on sim:store=driver --env BUG=junior"),
                      6);
@@ -283,10 +283,10 @@ static void test_a_stall_after_the_recovery_is_told_with_the_repeated_warnings(v
 static void test_the_adapter_causes_no_error_or_outage_of_its_own(void **state)
 {
     (void)state;
-    prepare(USUAL, "version: 1\nscenario: t\nmembers: 1\nuntil: 1s\ntimeline: [{ctl: put a 1, "
+    prepare(USUAL, "version: 2\nscenario: t\nmembers: 1\nuntil: 1s\ntimeline: [{ctl: put a 1, "
                    "expect: {error: locked by}}]\n");
     assert_run("blank", 0, "verdict: pass");
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 1\nuntil: 4s\nsettle: none\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: 1\nuntil: 4s\nsettle: none\n"
                          "load: {clients: 6, mix: {put: 1, get: 2}, rate: 12/s, timeout: 300ms}\n"
                          "expect: [{at: end, longest-write-outage: \"< 1500ms\"}]\n");
     assert_run("slow", 6, "fingerprint: run/never-served/get");
@@ -385,7 +385,7 @@ static void test_a_wiped_member_has_to_rejoin(void **state)
 static void test_random_wipes_wait_for_a_write_without_the_member(void **state)
 {
     (void)state;
-    prepare(OPERATED, "version: 1\nscenario: t\nmembers: 5\nuntil: 8s\n"
+    prepare(OPERATED, "version: 2\nscenario: t\nmembers: 5\nuntil: 8s\n"
                       "load: {rate: 2/s, mix: {put: 1}, keys: {count: 9999}}\n"
                       "timeline: [{at: 0s, crash: n5, for: 1500ms}, {at: 2s, crash: n1, for: 2s}]\n"
                       "nemesis: {membership: {mean-every: 1s, kinds: empty-start}}\n");
@@ -428,7 +428,7 @@ static void test_a_broken_driver_is_blamed_in_place_of_the_store(void **state)
     assert_run("endless", 6, "driver/long-line");
     assert_run("start", 6, "`./driver serve` exited with code 3");
     BROKEN(RULE_DRIVER);
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 1\nprobe: {put: 500ms}\nuntil: 6s\n"
+    write_file("t.yaml", "version: 2\nscenario: t\nmembers: 1\nprobe: {put: 500ms}\nuntil: 6s\n"
                          "settle: none\ntimeline: [{crash: n1, for: 100ms}]\n");
     assert_run("modest", 6, "driver/status");
     write_file("description", DESCRIBES(", \"add\"", ""));

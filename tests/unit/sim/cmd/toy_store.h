@@ -27,7 +27,7 @@ static const char driver[] =
     "done\n";
 
 #define SCENARIO                                                                   \
-    "version: 1\nscenario: t\nmembers: 1\nsettle: none\nuntil: 300ms\ntimeline:\n" \
+    "version: 2\nscenario: t\nmembers: 1\nsettle: none\nuntil: 300ms\ntimeline:\n" \
     "  - {ctl: put b 1}\n  - {ctl: put a 1, expect: ok, as: write}\n"
 
 /* Another `shift` stands for a harmless commit: the same rate, but other seeds fail. */

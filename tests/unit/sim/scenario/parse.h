@@ -27,6 +27,6 @@ static inline void parsed_free(struct parsed *p)
 }
 
 /* The first lines of a scenario, which most tests need. */
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n"
 
 #endif

@@ -101,7 +101,7 @@ static void test_faults_of_instances_alone_have_no_effect_on_members(void **stat
 
 static void test_members_may_be_named_ready_and_leaders(void **state)
 {
-    struct parsed p = parse("version: 1\nscenario: t\nmembers: [ready, leaders]\n"
+    struct parsed p = parse("version: 2\nscenario: t\nmembers: [ready, leaders]\n"
                             "timeline: [{when: leader == ready or leader == leaders, within: 1s}]");
     (void)state;
     assert_string_equal(buf_cstr(&p.mistakes), "");

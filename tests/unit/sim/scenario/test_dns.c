@@ -37,7 +37,7 @@ static void test_names_have_addresses_or_servers(void **state)
 
 static void test_the_name_of_a_member_is_in_its_peer_url_only(void **state)
 {
-    struct parsed p = parse("version: 1\nscenario: t\nmembers: {a: {name: a.test}}\nuntil: 1s\n");
+    struct parsed p = parse("version: 2\nscenario: t\nmembers: {a: {name: a.test}}\nuntil: 1s\n");
     (void)state;
     assert_string_equal(buf_cstr(&p.mistakes), "");
     assert_string_equal(p.s->members[0].peer_url, "http://a.test:2380");
@@ -59,7 +59,7 @@ static void test_mistakes_are_reported(void **state)
         {HEAD "timeline: [{at: 1s, dns: {a.test: n1}, for: 1s}]\n", "something that can be undone"},
         {HEAD "timeline: [{at: 1s, start: {member: n1, address: here}}]\n",
          "`address` is an IPv4 address"},
-        {"version: 1\nscenario: t\nmembers: {a: {name: \"a:1\"}}\nuntil: 1s\n",
+        {"version: 2\nscenario: t\nmembers: {a: {name: \"a:1\"}}\nuntil: 1s\n",
          "`name` is a host name"},
     };
     (void)state;

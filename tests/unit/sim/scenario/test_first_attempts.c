@@ -125,7 +125,7 @@ static void test_rates_in_bits_and_bytes(void **state)
 static void test_each_combination_of_lists_is_a_case(void **state)
 {
     static const char *const names[] = {"t.3-0.5_s", "t.3-20_s", "t.4-0.5_s", "t.4-20_s"};
-    struct parsed p = parse("version: 1\nscenario: t\nvary: {size: [3, 4], rate: [0.5/s, 20/s]}\n"
+    struct parsed p = parse("version: 2\nscenario: t\nvary: {size: [3, 4], rate: [0.5/s, 20/s]}\n"
                             "members: \"${size}\"\nload: {rate: \"${rate}\"}\nuntil: 1s\n");
     const struct scenario *s = p.s;
     (void)state;
@@ -169,7 +169,7 @@ static void test_interval_may_last_until_the_end(void **state)
 static void test_member_named_follower_keeps_its_name(void **state)
 {
     struct parsed p =
-        parse("version: 1\nscenario: t\nmembers: [a, follower]\n" STEP("crash: follower"));
+        parse("version: 2\nscenario: t\nmembers: [a, follower]\n" STEP("crash: follower"));
     (void)state;
     assert_int_equal(p.s->steps[0].action.who.items[0].kind, WHO_MEMBER);
     parsed_free(&p);

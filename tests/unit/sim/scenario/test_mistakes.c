@@ -21,7 +21,7 @@ static void assert_mistakes(const char *text, const char *expected)
 static void test_all_mistakes_of_a_file_are_reported_together(void **state)
 {
     (void)state;
-    assert_mistakes("version: 1\n"
+    assert_mistakes("version: 2\n"
                     "scenario: broken\n"
                     "members: {node01: {peer: 192.168.0.61:2380}}\n"
                     "timeline:\n"
@@ -236,7 +236,7 @@ static void test_references_are_checked(void **state)
 static void test_two_members_at_one_address_are_refused(void **state)
 {
     (void)state;
-    assert_mistakes("version: 1\nscenario: t\nuntil: 1s\n"
+    assert_mistakes("version: 2\nscenario: t\nuntil: 1s\n"
                     "members: {a: {peer: 10.0.0.2:2380}, b: , c: {peer: nowhere}}\n",
                     "t.yaml:4:37: \"b\" and \"a\" would both be at 10.0.0.2\n"
                     "t.yaml:4:52: `peer` is an address and a port, for instance 10.0.0.1:2380, "
@@ -246,7 +246,7 @@ static void test_two_members_at_one_address_are_refused(void **state)
 static void test_an_ipv6_address_has_one_spelling(void **state)
 {
     (void)state;
-    assert_mistakes("version: 1\nscenario: t\nuntil: 1s\nmembers:\n  a: {peer: '[fd00::1]:2380'}\n"
+    assert_mistakes("version: 2\nscenario: t\nuntil: 1s\nmembers:\n  a: {peer: '[fd00::1]:2380'}\n"
                     "  b: {peer: '[FD00:0::01]:2380'}\n  c: {peer: '[fd00::1::2]:2380'}\n",
                     "t.yaml:6:13: write this IPv6 address in its shortest form, [fd00::1]\n"
                     "t.yaml:7:13: `peer` is an address and a port, for instance [fd00::1]:2380, "

@@ -88,7 +88,7 @@ static void test_mistakes_in_swarm_are_reported(void **state)
 
 static void test_a_step_can_only_name_members_that_exist_with_every_seed(void **state)
 {
-    static const char head[] = "version: 1\nscenario: t\nuntil: 10s\n";
+    static const char head[] = "version: 2\nscenario: t\nuntil: 10s\n";
     char text[256];
     (void)state;
     snprintf(text, sizeof(text), "%smembers: 2..4\ntimeline: [{at: 1s, crash: n2}]\n", head);

@@ -23,7 +23,7 @@ static void test_example_scenario_is_read(void **state)
 {
     (void)state;
     struct parsed p = parse_good(
-        "version: 1\n"
+        "version: 2\n"
         "scenario: two-member-stall\n"
         "members: {node01: {peer: 192.168.0.61:2380}}\n"
         "probe: {put: 500ms, get: 500ms, get-serializable: 500ms}\n"
@@ -75,7 +75,7 @@ static void test_example_scenario_is_read(void **state)
 static void test_plain_scalars_are_text(void **state)
 {
     (void)state;
-    struct parsed p = parse_good("version: 1\nscenario: no\nmembers: [on, n1, 1]\nuntil: 1s\n");
+    struct parsed p = parse_good("version: 2\nscenario: no\nmembers: [on, n1, 1]\nuntil: 1s\n");
     assert_string_equal(p.s->name, "no");
     assert_string_equal(p.s->members[0].name, "on");
     assert_string_equal(p.s->members[2].name, "1");

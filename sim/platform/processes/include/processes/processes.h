@@ -28,7 +28,6 @@ struct processes_options {
     /* True: each member gets a network namespace, and whole packets pass between them. */
     bool passes_packets;
     bool tcp_backoff; /* with passes_packets: partitions and machines without power drop packets */
-    bool releases_delayed; /* the end of a delay lets the bytes that it still holds arrive */
     struct tcp_observer *tcp_observer;
 };
 

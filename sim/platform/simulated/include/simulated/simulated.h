@@ -23,7 +23,6 @@ struct simulated_options {
     int64_t sync_max_ns;    /* 0: the default */
     enum file_system file_system;
     bool tcp_backoff;
-    bool releases_delayed;             /* as in struct net_options */
     struct tcp_observer *tcp_observer; /* until platform_finish; may be NULL */
     /* The platform_checksums of the run that is repeated; NULL: none. Applications then do not see
      * files that were added to the directories which they list. */

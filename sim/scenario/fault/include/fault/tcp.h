@@ -53,9 +53,6 @@ struct tcp_observer {
     size_t (*began)(struct tcp_observer *observer, const struct tcp_wait *wait);
     void (*closed)(struct tcp_observer *observer, size_t number);
     void (*ended)(struct tcp_observer *observer, size_t number);
-    /* Without `tcp-backoff`: a partition has healed, after which a connection would have stayed
-     * silent for this time on Linux. */
-    void (*skipped)(struct tcp_observer *observer, int64_t silence_ns);
 };
 
 #endif

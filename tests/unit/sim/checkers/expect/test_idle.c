@@ -1,7 +1,7 @@
 /* Runs that tested nothing do not pass. */
 #include "support/told.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
 
 static void expect(const char *text, enum verdict verdict, const char *fingerprint)
 {
@@ -61,7 +61,7 @@ static void test_an_unfinished_request_counts_only_after_an_acknowledged_write(v
 {
     (void)state;
 #define LEASE_AT(at)                                                                     \
-    "version: 1\nscenario: t\nmembers: [n1]\nmachines: {sync: 100ms}\nuntil: 2s\nload: " \
+    "version: 2\nscenario: t\nmembers: [n1]\nmachines: {sync: 100ms}\nuntil: 2s\nload: " \
     "{requests: [{at: " at ", client: 1, lease: }]}\n"
     expect(LEASE_AT("1500ms"), VERDICT_PASS, "");
     expect(LEASE_AT("1999ms"), VERDICT_UNDECIDED, "run/idle");

@@ -3,7 +3,7 @@
 #include "support/told.h"
 
 #define TEXT(shares)                                                                        \
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n2\n"                          \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n2\n"                          \
     "load: [{name: one, endpoints: [n1], rate: 10/s open}, {name: any, rate: 10/s open}]\n" \
     "timeline: [{at: 5s, crash: n1}]\nuntil: 10s\nexpect: [{at: end, served: {" shares "}}]\n"
 

@@ -1,7 +1,7 @@
 /* Each kind of expectation fails a run that does not meet it, by its own rule. */
 #include "support/changed.h"
 
-#define HEAD   "version: 1\nscenario: t\nmembers: [n1]\nuntil: 3s\n"
+#define HEAD   "version: 2\nscenario: t\nmembers: [n1]\nuntil: 3s\n"
 #define PROBED HEAD "probe: {put: 200ms}\n"
 
 static void test_expectations_for_the_end(void **state)

@@ -49,7 +49,7 @@ static bool fails(const char *rest, struct forgery how, const char *mistake)
     struct fixture f;
     char text[1024];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 14s\n%s", rest);
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 14s\n%s", rest);
     setup(&f, text, false);
     forgery = how;
     f.event.run = forge;

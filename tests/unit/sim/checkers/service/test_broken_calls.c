@@ -52,7 +52,7 @@ static void expect(const char *steps, struct forgery how, const char *rule)
     struct fixture f;
     char text[1024];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\ntimeline: [%s]\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\ntimeline: [%s]\n"
         "load: {endpoints: [n2], requests: [{at: 0s, put: 1}, {at: 3s, get-serializable: 1}, "
         "{at: 3100ms, watch: 1}]}\nflags: {%s}\n",
         steps, flags);
@@ -153,7 +153,7 @@ static void test_a_member_is_up_after_a_restart_before_it_meets_a_leader(void **
     (void)state;
     struct fixture f;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\ntimeline:\n"
+          "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\ntimeline:\n"
           "  - {at: 1s, pause: [n1, n3], for: 1s}\n  - {at: 1100ms, crash: n2, for: 1ms}\n",
           false);
     go(&f);

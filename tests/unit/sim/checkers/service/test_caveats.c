@@ -3,7 +3,7 @@
 
 #include "base/duration.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
 
 static uint64_t hanging;
 
@@ -154,7 +154,7 @@ static void test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many
 {
     (void)state;
 #define MANY(members, transfer, until)                                                       \
-    "version: 1\nscenario: t\nmembers: " members "\nleader: n1\nsettle: none\nuntil: " until \
+    "version: 2\nscenario: t\nmembers: " members "\nleader: n1\nsettle: none\nuntil: " until \
     "\ntimeline: [" transfer "{at: 2s, ctl: 'member remove ${n3.id}', via: n2}]\n"
 #define NEW_LEADER "{at: 1500ms, ctl: 'move-leader ${n2.id}', via: n1}, "
     expect(MANY("8", NEW_LEADER, "9500ms"), bit(2), "",

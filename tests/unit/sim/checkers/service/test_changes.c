@@ -61,7 +61,7 @@ static void expect(const char *flag, const char *steps, const char *command,
     struct fixture f;
     char text[1024];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 22s\nsettle: none\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 22s\nsettle: none\n"
         "probe: {put: 100ms}\nflags: {%s}\ntimeline: [{at: 0s, ctl: put a 1}, %s {at: 20s, ctl: "
         "'%s', via: n1}]\n",
         flag, steps, command);

@@ -5,7 +5,7 @@
 
 /* With equal heartbeat intervals, flag/ignored would notice the hanging leader in every case. */
 #define HEAD                                                                                  \
-    "version: 1\nscenario: t\nmembers: {n1: , n2: , n3: {flags: {heartbeat-interval: 50}}}\n" \
+    "version: 2\nscenario: t\nmembers: {n1: , n2: , n3: {flags: {heartbeat-interval: 50}}}\n" \
     "leader: n1\nsettle: none\nuntil: 12s\n"                                                  \
     "timeline:\n  - {at: 1s, ctl: put a 1}\n"
 #define WRITES "oracle/must/writes"

@@ -20,7 +20,7 @@ static void check(const char *step, struct ending ending)
     struct fixture f;
     char text[512];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 6s\ntimeline: [%s]\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 6s\ntimeline: [%s]\n"
         "load: {endpoints: [n2], requests: [{at: 1s, put: 1}]}\n",
         step);
     setup(&f, text, false);

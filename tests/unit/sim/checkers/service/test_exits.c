@@ -2,7 +2,7 @@
 #include "journal/runbook.h"
 #include "support/changed.h"
 
-#define SHORT           "version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n"
+#define SHORT           "version: 2\nscenario: t\nmembers: 1\nuntil: 1s\n"
 
 #define STACK(function) "\n\ngoroutine 7 [running]:\ngo.etcd.io/" function "()\n\ta.go:1\n"
 #define FATAL(msg, error)                                                                     \

@@ -2,8 +2,8 @@
  * examination at the end. The tests make members hang without the knowledge of the checkers. */
 #include "support/changed.h"
 
-#define HEAD      "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
-#define FIVE      "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\n"
+#define HEAD      "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define FIVE      "version: 2\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\n"
 #define FAST      "flags: {heartbeat-interval: 30, election-timeout: 150}\n"
 #define LEARNER   "learners: [n4]\n"
 #define SLOW_DISK "{at: 0s, disk: {member: n5, slow: 50ms}}"
@@ -93,7 +93,7 @@ static void test_an_election_that_needs_a_refused_joiner_is_reported_as_unchecke
 {
     (void)state;
     play_plain(
-        "version: 1\nscenario: t\nmembers: 6\nleader: n1\nuntil: 5s\n" NO_SETTLE
+        "version: 2\nscenario: t\nmembers: 6\nleader: n1\nuntil: 5s\n" NO_SETTLE
         "flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}\n"
         "timeline: [{at: 1s, ctl: 'member add n7 --peer-urls=${n7.peer}', via: n1}, "
         "{at: 2s, ctl: 'member remove ${n6.id}', via: n1}, {at: 3s, power-off: [n4, n5]}, "

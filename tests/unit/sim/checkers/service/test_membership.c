@@ -11,7 +11,7 @@ static void expect(const char *scenario, int64_t at_ns, void (*forge)(struct eng
 {
     struct fixture f;
     char text[1024];
-    fmt(text, sizeof(text), "version: 1\nscenario: t\nuntil: 8s\n%s", scenario);
+    fmt(text, sizeof(text), "version: 2\nscenario: t\nuntil: 8s\n%s", scenario);
     setup(&f, text, false);
     if (forge != NULL) {
         f.event.run = forge;

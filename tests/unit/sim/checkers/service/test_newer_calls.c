@@ -4,7 +4,7 @@
 #include "journal/incident.h"
 #include "support/evidence.h"
 
-#define HEAD           "version: 1\nscenario: t\nuntil: 4s\n"
+#define HEAD           "version: 2\nscenario: t\nuntil: 4s\n"
 #define STREAM(fields) HEAD "members: 1\ntimeline: [{at: 1s, calls: [RangeStream: {" fields "}]}]\n"
 /* One list is requested before the step `change`, and one after it. */
 #define LISTS(before, change)                                                             \

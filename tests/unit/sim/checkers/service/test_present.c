@@ -4,7 +4,7 @@
 #include "base/duration.h"
 
 #define SCENARIO                                                                               \
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 100ms}\nuntil: " \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 100ms}\nuntil: " \
     "10s\n"
 
 static void report(struct fixture *f, size_t member, struct obs_event event)

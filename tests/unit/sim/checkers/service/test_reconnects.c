@@ -25,7 +25,7 @@ static void expect(const char *steps, const char *balancer, int64_t wait_ns,
     struct fixture f;
     char text[512];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1]\nuntil: 40s\ntimeline: [%s]\n"
+        "version: 2\nscenario: t\nmembers: [n1]\nuntil: 40s\ntimeline: [%s]\n"
         "load: {balancer: %s, requests: [{at: 0s, put: 1}, {at: 9s, get: 1}]}\n",
         steps, balancer);
     setup(&f, text, false);

@@ -25,7 +25,7 @@ static void expect(const char *head, const char *steps, const char *command, int
     struct fixture f;
     char text[1024];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 22s\n%s\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 22s\n%s\n"
         "timeline: [{at: 0s, ctl: put a 1}, %s {at: 20s, ctl: '%s'}]\n",
         head, steps, command);
     setup(&f, text, false);

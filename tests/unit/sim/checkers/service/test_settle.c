@@ -3,7 +3,7 @@
 
 #include "journal/incident.h"
 
-#define HEAD  "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 2s\n"
+#define HEAD  "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 2s\n"
 #define PUT   "{at: 0s, ctl: put a 1}"
 #define WRONG "settle/no-progress"
 
@@ -133,7 +133,7 @@ static void test_only_an_alarm_of_the_load_is_disarmed(void **state)
 {
     (void)state;
 #define ALARMS                                                           \
-    "version: 1\nscenario: t\nmembers: [n1]\nuntil: 6s\ntimeline: [" PUT \
+    "version: 2\nscenario: t\nmembers: [n1]\nuntil: 6s\ntimeline: [" PUT \
     "]\nload: {clients: 1, mix: {random-alarm: 1}, rate: 10/s}\n"
     raiser = SOURCE_LOAD;
     play_changed(ALARMS, SEC_NS, leave_alarm, "");
@@ -145,7 +145,7 @@ static void test_only_an_alarm_of_the_load_is_disarmed(void **state)
 }
 
 #define RESTORED                                                                            \
-    "version: 1\nscenario: t\nmembers: 1\nuntil: 2s\ntimeline:\n"                           \
+    "version: 2\nscenario: t\nmembers: 1\nuntil: 2s\ntimeline:\n"                           \
     "  - {at: 0s, ctl: snapshot save b, host: vault}\n  - {crash: n1}\n"                    \
     "  - {host: vault, ctl: 'snapshot restore b --name n1 --initial-cluster n1=${n1.peer} " \
     "--initial-advertise-peer-urls ${n1.peer}'}\n"                                          \

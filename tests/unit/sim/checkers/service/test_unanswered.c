@@ -47,7 +47,7 @@ static void expect(const char *steps, const char *command, struct forgery how,
     struct fixture f;
     char text[1024];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 16s\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 16s\n"
         "timeline: [{at: 0s, ctl: put a 1}, {at: 5s, ctl: '%s', via: n2}, %s]\n%s",
         command, steps, machines);
     setup(&f, text, false);

@@ -8,8 +8,8 @@
 #include "pb/rpc.pb-c.h"
 #include "scenario/command.h"
 
-#define ONE   "version: 1\nscenario: t\nmembers: [n1]\n"
-#define THREE "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define ONE   "version: 2\nscenario: t\nmembers: [n1]\n"
+#define THREE "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
 #define PUTS  "load: [{mix: {put: 1}, keys: 2, rate: 20/s, endpoints: [n1]}]\n"
 
 /* Plays the scenario without and with the change. */

@@ -44,7 +44,7 @@ static void add_run(struct resultdb *store, const char *id, uint64_t seed, const
     row[3] = resultdb_int((int64_t)seed);
     row[4] = resultdb_text("1a2b3c4");
     row[5] = resultdb_text("dir/churn.yaml");
-    row[6] = resultdb_text("version: 1\n");
+    row[6] = resultdb_text("version: 2\n");
     row[7] = resultdb_text(knobs);
     row[8] = resultdb_text("pass");
     row[11] = resultdb_text("0123456789abcdef");
@@ -86,7 +86,7 @@ static void test_run_is_read_as_it_was_written(void **state)
     assert_string_equal(run.scenario, "churn");
     assert_string_equal(run.build, "1a2b3c4");
     assert_string_equal(run.path, "dir/churn.yaml");
-    assert_true(slice_eq_str(run.text, "version: 1\n"));
+    assert_true(slice_eq_str(run.text, "version: 2\n"));
     assert_string_equal(run.verdict, "pass");
     assert_string_equal(run.trace_hash, "0123456789abcdef");
     assert_true(run.until_ns == INT64_MAX);

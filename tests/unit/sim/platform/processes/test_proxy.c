@@ -158,7 +158,6 @@ static void test_a_healed_delay_releases_its_bytes(void **state)
 {
     const struct net_fault slow = {.delay_min_ns = 10 * MIN_NS, .delay_max_ns = 20 * MIN_NS};
     (void)state;
-    proxy.links.releases_delayed = true;
     links_add(&proxy.links, "slow", CLIENT, SERVER, &slow, 0);
     links_add(&proxy.links, "slower", CLIENT, SERVER, &slow, 0);
     transmit(client, 'a');

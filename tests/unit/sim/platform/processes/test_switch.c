@@ -178,7 +178,7 @@ static void transfer(size_t total)
 
 static int set_up(void **state)
 {
-    static struct tcp_observer observer = {on_began, on_closed, on_ended, NULL};
+    static struct tcp_observer observer = {on_began, on_closed, on_ended};
     (void)state;
     pool = mem_pool_new(UINT64_MAX, -1);
     addresses = (struct addresses){.mem = mem_pool_mem(pool)};
@@ -312,7 +312,6 @@ static void test_a_healed_rate_releases_its_queue(void **state)
 static void test_a_healed_delay_releases_its_packets(void **state)
 {
     (void)state;
-    links.releases_delayed = true;
     begin(CLIENT, SERVER,
           (struct net_fault){.delay_min_ns = 10 * MIN_NS, .delay_max_ns = 20 * MIN_NS});
     transmit(client, 7);

@@ -26,7 +26,7 @@ static void hide_enable(struct engine_event *event)
 static void play(struct fixture *f, void (*change)(struct engine_event *event))
 {
     setup(f,
-          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
           "load: [{mix: {put: 1}}]\n"
           "timeline:\n"
           "  - {at: 1s, ctl: user add root:p}\n"

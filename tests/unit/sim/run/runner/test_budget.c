@@ -20,7 +20,7 @@ struct fixture {
 };
 
 #define HEAD                                                                            \
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 100ms}\n" \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 100ms}\n" \
     "until: 10s\n"
 
 static void play(struct fixture *f, const char *text)
@@ -189,7 +189,7 @@ static void test_reads_may_succeed_while_disks_are_stalled(void **state)
 {
     struct fixture f;
     (void)state;
-    play(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+    play(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
              "probe: {put: 200ms, get: 100ms}\nuntil: 8s\ntimeline:\n"
              "  - {at: 2s, disk: {member: [n2, n3], stall: true}, for: 600ms}\n"
              "expect:\n  - {during: 2.1s .. 2.6s, linearizable-reads: must, writes: cannot}\n");

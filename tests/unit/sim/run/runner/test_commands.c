@@ -2,7 +2,7 @@
 #include "support/told.h"
 
 #define HEAD                                                                                       \
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\nflags: {bcrypt-cost: " \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\nflags: {bcrypt-cost: " \
     "4}\n"                                                                                         \
     "timeline:\n  - {at: 1s, ctl: put k first}\n"
 

@@ -5,7 +5,7 @@
 #include "disk/disk.h"
 
 #define HEAD                                                                        \
-    "version: 1\nscenario: t\nmembers: [n1, n2]\nleader: n1\nsettle: none\nflags: " \
+    "version: 2\nscenario: t\nmembers: [n1, n2]\nleader: n1\nsettle: none\nflags: " \
     "{election-timeout: 5000}\n"
 /* The network and the disks need less than this for a put without faults. */
 #define USUAL_MS 20
@@ -116,7 +116,7 @@ static struct disk *disk_after(struct fixture *f, const char *steps, const char 
 {
     char text[512];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2]\nleader: n1\nsettle: none\nbudget: none\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2]\nleader: n1\nsettle: none\nbudget: none\n"
         "flags: {wal-segment-bytes: 1048576}\nload: {mix: {put: 1}, values: %s, rate: 100/s}\n"
         "timeline: [%s]\nuntil: 6s\n",
         bytes, steps);

@@ -374,7 +374,7 @@ static void test_a_focus_of_their_own_has_all_recoveries(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         draw(&f,
-             "version: 1\nscenario: t\nmembers: 3\nswarm: {medium: 1, recovery: 1}\nuntil: 20s\n"
+             "version: 2\nscenario: t\nmembers: 3\nswarm: {medium: 1, recovery: 1}\nuntil: 20s\n"
              "nemesis: {crash: {mean-every: 3s, for: 1s}, recovery: {mean-every: 4s}}\n",
              seed);
         assert_int_equal(f.run->s->nemesis[NEMESIS_RECOVERY].mean_ns != 0,

@@ -75,7 +75,7 @@ static enum came_of go(int snapshot_count, const char *fault, struct run_sink *s
     buf_init(&text, mem_pool_mem(pool));
     buf_init(&mistakes, mem_pool_mem(pool));
     buf_printf(&text,
-               "version: 1\nscenario: t\nmembers: {n1: , n2: , n3: }\nleader: n1\n"
+               "version: 2\nscenario: t\nmembers: {n1: , n2: , n3: }\nleader: n1\n"
                "flags: {snapshot-count: %d}\nprobe: {put: 200ms}\n",
                snapshot_count);
     buf_add_str(&text, before);
@@ -163,7 +163,7 @@ static void lose_two(const char *expect, enum verdict verdict, const char *words
     size_t count = 0;
     buf_init(&text, mem_pool_mem(pool));
     buf_printf(&text,
-               "version: 1\nscenario: t\nmembers: {n1: , n2: , n3: }\nleader: n1\ntimeline:\n"
+               "version: 2\nscenario: t\nmembers: {n1: , n2: , n3: }\nleader: n1\ntimeline:\n"
                "  - {at: 1s, stop: n3}\n"
                "  - {at: 2s, ctl: put a 1, via: n1, expect: ok}\n"
                "  - {ctl: put b 1, via: n1, expect: ok}\n"

@@ -4,7 +4,7 @@
 #include "pb/rpc.pb-c.h"
 #include "systems/checker.h"
 
-#define HEAD "version: 1\nscenario: t\n"
+#define HEAD "version: 2\nscenario: t\n"
 
 /* Makes the last request look acknowledged at once. */
 static void acknowledge(struct engine_event *event)

@@ -5,7 +5,7 @@
 #include "base/duration.h"
 #include "pb/rpc.pb-c.h"
 
-static const char text[] = "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+static const char text[] = "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
                            "probe: {put: 200ms, get: 200ms, get-serializable: 200ms}\n";
 
 /* Copies the answer of an old request to a new one. */
@@ -87,7 +87,7 @@ static void test_a_check_that_gives_up_is_named(void **state)
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n"
+          "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n"
           "timeline: [{every: 100ms, ctl: role add r}]\n",
           false);
     f.event.run = lose_answers;

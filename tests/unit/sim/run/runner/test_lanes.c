@@ -1,7 +1,7 @@
 /* The rows `predicted` and `observed` in the diagram of a run. */
 #include "support/told.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nprobe: {put: 100ms}\nuntil: 8s\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nprobe: {put: 100ms}\nuntil: 8s\n"
 
 static void expect(const char *text, const char *row)
 {
@@ -35,7 +35,7 @@ static void test_an_election_is_drawn_apart_from_the_lack_of_a_quorum(void **sta
 static void test_writes_need_not_pass_if_the_clients_reach_no_voter(void **state)
 {
     (void)state;
-    expect("version: 1\nscenario: t\nmembers: [n1]\nprobe: {put: 100ms}\nuntil: 8s\n"
+    expect("version: 2\nscenario: t\nmembers: [n1]\nprobe: {put: 100ms}\nuntil: 8s\n"
            "timeline: [{at: 1s, partition: {isolate: n1}}]\n",
            "predicted =====~~~~~~~~~~");
 }

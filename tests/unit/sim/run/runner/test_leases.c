@@ -32,7 +32,7 @@ static void lengthen(struct engine_event *event)
 static void play(struct fixture *f, void (*change)(struct engine_event *event))
 {
     setup(f,
-          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
           "load: [{mix: {put: 0, lease: 1}}]\n",
           true);
     if (change != NULL) {
@@ -68,7 +68,7 @@ static void test_a_lease_may_end_early_after_several_short_jumps_of_a_clock(void
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
           "load: [{mix: {put: 0, lease: 1}}]\n"
           "timeline: [{every: 500ms, clock: {member: n1, forward: 150ms}}]\n",
           true);
@@ -96,7 +96,7 @@ static void test_a_key_that_a_command_puts_again_outlives_its_lease(void **state
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
           "load: [{mix: {put: 0, lease: 1}}]\n"
           "timeline: [{at: 9s, ctl: put load-1-lease/load-1.1-1/a 1, expect: ok}]\n",
           true);
@@ -141,7 +141,7 @@ static enum lateness lateness(const char *steps, const char *at)
     struct fixture f;
     char text[512];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 12s\nsettle: none\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 12s\nsettle: none\n"
         "timeline: [{at: 0s, ctl: lease grant 60, via: n1, as: it}, %s\n"
         "  {at: %s, ctl: 'lease revoke ${it.lease}', via: n1, expect: ok}]\n",
         steps, at);
@@ -191,7 +191,7 @@ test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(vo
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n", false);
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n", false);
     go(&f);
     struct journal *journal = f.run->journal;
     struct call *put = journal->calls.calls.items;
@@ -215,7 +215,7 @@ static int64_t calm_after_ns(const char *fault, const char *backoff)
     struct fixture f;
     char text[256];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: 3\nleader: n1\nuntil: 20s\nmachines: {tcp-backoff: %s}\n"
+        "version: 2\nscenario: t\nmembers: 3\nleader: n1\nuntil: 20s\nmachines: {tcp-backoff: %s}\n"
         "timeline: [{at: 0s, ctl: put a 1}, %s]\n",
         backoff, fault);
     setup(&f, text, false);
@@ -248,7 +248,7 @@ static void test_a_leader_that_is_healed_at_once_gets_no_more_time_for_leases(vo
     struct period settled;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1, n2]\nleader: n1\nuntil: 1100ms\n"
+          "version: 2\nscenario: t\nmembers: [n1, n2]\nleader: n1\nuntil: 1100ms\n"
           "timeline: [{at: 1s, pause: n1}]\n",
           false);
     go(&f);

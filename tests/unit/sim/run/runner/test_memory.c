@@ -5,7 +5,7 @@
 /* The run has 15,000 requests. A day with 20 requests a second has 1.7 million, which must fit into
  * 1.2 GB together with the members. */
 #define SCENARIO                                                   \
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 60s\n" \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 60s\n" \
     "load: {clients: 5, mix: {put: 1, get: 1}, keys: {count: 10}, values: 10B, rate: 250/s}\n"
 #define BYTES_EACH 740
 

@@ -12,7 +12,7 @@
 #include "nemesis/impl.h"
 #include "run.h"
 
-#define HEAD "version: 1\nscenario: t\nprobe: {put: 100ms}\nuntil: 20s\n"
+#define HEAD "version: 2\nscenario: t\nprobe: {put: 100ms}\nuntil: 20s\n"
 
 struct fixture {
     struct mem_pool *pool;

@@ -16,7 +16,7 @@ static int begin(void **state)
     s = (struct stall){0};
     setup(
         &s.f,
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 1s}\nuntil: 4s\n",
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 1s}\nuntil: 4s\n",
         true);
     run_go(s.f.run);
     s.f.run->journal->platform.messages = &s.log;

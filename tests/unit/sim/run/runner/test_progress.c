@@ -11,7 +11,7 @@
 #include "runner/runner.h"
 
 #define SCENARIO                                                    \
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 200s\n" \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 200s\n" \
     "probe: {put: 100ms, get: 100ms}\n"
 
 struct seen {

@@ -14,7 +14,7 @@ static void test_an_election_without_result_names_who_refuses_whom(void **state)
     struct fixture f;
     (void)state;
     /* n2 lacks the entry of `put`. n3, which has it, does not campaign before the end. */
-    play(&f, "version: 1\nscenario: t\nleader: n1\nuntil: 5s\n"
+    play(&f, "version: 2\nscenario: t\nleader: n1\nuntil: 5s\n"
              "members: {n1: , n2: , n3: {flags: {election-timeout: 3500}}}\n"
              "timeline:\n"
              "  - {at: 1s, partition: {isolate: n2}, for: 1s}\n"
@@ -31,7 +31,7 @@ static void test_a_follower_that_waits_for_a_snapshot_is_named(void **state)
 {
     struct fixture f;
     (void)state;
-    play(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
+    play(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
              "flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 5}\n"
              "load: {rate: 50/s, endpoints: [n1]}\n"
              "timeline: [{at: 1s, partition: {isolate: n3}}]\n"
@@ -44,7 +44,7 @@ static void test_a_member_with_an_empty_disk_and_its_last_words_are_shown(void *
 {
     struct fixture f;
     (void)state;
-    play(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
+    play(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
              "timeline:\n"
              "  - {at: 1s, crash: n3}\n"
              "  - {at: 2s, start: {member: n3, dir: empty}}\n"
@@ -59,7 +59,7 @@ static void test_a_member_that_does_not_end_is_named(void **state)
 {
     struct fixture f;
     (void)state;
-    play(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
+    play(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
              "timeline: [{at: 1s, pause: n3}, {at: 2s, stop: n3}]\n"
              "expect: [{at: end, leader: none}]\n");
     assert_told(&f, "    n3 got SIGTERM, and has not exited\n");
@@ -70,7 +70,7 @@ static void test_a_member_without_progress_is_named_with_what_it_waits_for(void 
 {
     struct fixture f;
     (void)state;
-    play(&f, "version: 1\nscenario: t\nmembers: 5\nleader: n1\nuntil: 4s\n"
+    play(&f, "version: 2\nscenario: t\nmembers: 5\nleader: n1\nuntil: 4s\n"
              "timeline:\n"
              "  - {at: 1s, pause: n4}\n"
              "  - {at: 1s, pause: n5}\n"

@@ -12,7 +12,7 @@
 #include "run.h"
 #include "simulated/simulated.h"
 
-static const char text[] = "version: 1\n"
+static const char text[] = "version: 2\n"
                            "scenario: reset\n"
                            "members: [n1]\n"
                            "timeline:\n"

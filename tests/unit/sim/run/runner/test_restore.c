@@ -21,7 +21,7 @@
     "--initial-cluster n2=${n2.peer}"
 
 static const char *const before =
-    "version: 1\nscenario: t\nmembers: {n1: , n2: }\nprobe: {put: 200ms}\n"
+    "version: 2\nscenario: t\nmembers: {n1: , n2: }\nprobe: {put: 200ms}\n"
     "settle: none\ntimeline:\n"
     "  - {at: 1s, ctl: put color blue, expect: ok}\n"
     "  - {at: 3s, ctl: snapshot save b.db, host: n2, via: n2, expect: ok}\n"

@@ -59,7 +59,7 @@ static void play(const char *words, const char *verdict)
     struct fixture f;
     char text[512];
     int len = snprintf(text, sizeof(text),
-                       "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 6s\n"
+                       "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 6s\n"
                        "probe: {put: 100ms}\ntimeline:\n"
                        "  - {at: 1s, disk: {member: n1, fail: {op: sync, count: 1}}}\n"
                        "  - {exit: n1, within: 2s, expect: {exit: 1, log: [%s]}}\n",

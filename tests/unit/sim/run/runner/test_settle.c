@@ -15,7 +15,7 @@ static void test_a_partition_that_the_settle_phase_has_healed_counts_as_healed(v
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 2s\naudit: none\n"
+          "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 2s\naudit: none\n"
           "timeline: [{at: 0s, ctl: put a 1}, {at: 1s, partition: {isolate: n3}}]\n",
           false);
     f.event.run = note_links;

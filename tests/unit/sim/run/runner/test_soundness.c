@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "etcd/log.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 500ms}\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 500ms}\n"
 
 static void fail_assertion(struct env *env)
 {

@@ -12,7 +12,7 @@ static void test_a_program_that_cannot_be_simulated_is_undecided(void **state)
     struct run_options options = run_options_default(1);
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 1s\nprobe: {put: 500ms}\n", false);
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nuntil: 1s\nprobe: {put: 500ms}\n", false);
     run_free(f.run);
     options.target = &target;
     f.run = run_new(f.s, &options);

@@ -78,7 +78,7 @@ static void test_violated_rule_names_the_run_which_continues(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n", true);
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n", true);
     f.event.run = forge_leader;
     engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
     go_and_reword(&f);
@@ -104,7 +104,7 @@ static void test_a_cluster_that_does_not_form_is_stalled(void **state)
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1, n2, n3]\n"
+          "version: 2\nscenario: t\nmembers: [n1, n2, n3]\n"
           "flags: {initial-cluster-state: existing}\nuntil: 10s\n",
           true);
     go_and_reword(&f);
@@ -142,7 +142,7 @@ static void test_member_that_ends_by_itself_is_aborted(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n", true);
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n", true);
     f.event.run = start_with_a_bad_flag;
     engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
     go_and_reword(&f);
@@ -158,7 +158,7 @@ static void test_member_may_end_with_an_error_after_a_disk_fault(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nprobe: {put: 1s}\nuntil: 10s\n",
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nprobe: {put: 1s}\nuntil: 10s\n",
           true);
     f.event.run = start_on_a_bad_disk;
     engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
@@ -175,7 +175,7 @@ static void test_the_page_has_the_lost_writes_of_only_the_members_that_it_names(
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
+          "version: 2\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
           "timeline:\n"
           "  - {at: 0s, disk: {member: [n2, n3], lie: true, drop: 100%}}\n"
           "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
@@ -214,7 +214,7 @@ static void test_the_page_of_a_divergence_begins_with_the_call_of_the_entry(void
     struct fixture f;
     (void)state;
     setup(&f,
-          "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
+          "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
           "timeline:\n"
           "  - {at: 1s, via: n1, calls: [{Put: {key: a}}, {Put: {key: b}}, {Put: {key: c}}]}\n",
           true);
@@ -229,7 +229,7 @@ static void test_the_page_of_a_divergence_begins_with_the_call_of_the_entry(void
     teardown(&f);
 }
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1]\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1]\n"
 
 /* Returns the page of the failure of a run that is changed at this time, in one line. */
 static const char *page_of(struct fixture *f, const char *text, int64_t time_ns,
@@ -369,7 +369,7 @@ static void test_the_page_names_a_forced_start_between_the_calls(void **state)
     (void)state;
     const char *lines =
         page_of(&f,
-                "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 40s\ntimeline:\n"
+                "version: 2\nscenario: t\nmembers: [n1, n2]\nuntil: 40s\ntimeline:\n"
                 "  - {at: 0s, ctl: role add r}\n  - ctl: put a 1\n  - {at: 1s, stop: [n1, n2]}\n"
                 "  - {at: 15s, start: {member: n1, flags: {force-new-cluster: true}}}\n"
                 "  - {at: 30s, via: n1, ctl: role get r}\n",
@@ -443,7 +443,7 @@ static void test_the_page_of_a_stale_read_has_the_fault_that_cut_off_the_writer(
     (void)state;
     const char *lines = page_of(
         &f,
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\ntimeline:\n"
+        "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\ntimeline:\n"
         "  - {at: 0s, via: n2, ctl: put a 1}\n  - {at: 500ms, partition: {isolate: n2}, for: 1s}\n"
         "  - {at: 1s, via: n1, ctl: get b}\n",
         2 * SEC_NS, age_the_read);
@@ -457,7 +457,7 @@ static void test_the_page_has_the_synced_entries_that_a_start_has_lost(void **st
     (void)state;
     const char *lines =
         page_of(&f,
-                "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
+                "version: 2\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
                 "timeline:\n  - {at: 0s, disk: {member: n2, lie: true, drop: 100%}}\n"
                 "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
                 "  - {at: 1s, power-off: n2, for: 100ms}\n",

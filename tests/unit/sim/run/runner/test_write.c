@@ -13,7 +13,7 @@
 #include "run.h"
 #include "simulated/simulated.h"
 
-#define HEAD "version: 1\nscenario: t\nuntil: 12s\n"
+#define HEAD "version: 2\nscenario: t\nuntil: 12s\n"
 
 struct fixture {
     struct mem_pool *pool;

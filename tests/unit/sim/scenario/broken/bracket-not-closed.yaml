@@ -1,5 +1,5 @@
 # 5:6: not YAML: did not find expected ',' or ']' (while parsing a flow sequence)
-version: 1
+version: 2
 scenario: t
 members: [n1, n2
 until: 1s

@@ -1,5 +1,5 @@
 # 8:18: unknown case "fats"; known here: slow, fast
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

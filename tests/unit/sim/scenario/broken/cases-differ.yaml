@@ -1,5 +1,5 @@
 # 6:23: case "b" has no value for "x", but "a" has
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:43: `connections` works only with `loss`, `reject`, `delay` and `rate`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:19: quoratectl refuses this line: unknown command "member lst"; see `quoratectl --help`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

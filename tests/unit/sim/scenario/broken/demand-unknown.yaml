@@ -1,5 +1,5 @@
 # 7:32: unknown demand "should"; known here: must, cannot, may
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

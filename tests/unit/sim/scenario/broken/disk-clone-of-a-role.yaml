@@ -1,5 +1,5 @@
 # 7:40: `clone` takes the name of the member whose disk is copied
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

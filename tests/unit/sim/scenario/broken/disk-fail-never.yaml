@@ -1,5 +1,5 @@
 # 7:57: `count` is a number from 1 to 1000000000, not "0"
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:44: unknown operation "synk"; did you mean "sync"?
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

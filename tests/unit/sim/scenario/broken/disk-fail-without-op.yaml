@@ -1,5 +1,5 @@
 # 7:39: `fail` needs `op`, for instance {op: sync, count: 1}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

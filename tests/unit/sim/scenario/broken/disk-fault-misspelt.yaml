@@ -1,5 +1,5 @@
 # 7:33: unknown key "stal"; did you mean "stale"?
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:39: `rate` is 0: write `stall: true`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:38: `rot` is `true` or a map, for instance {file: wal}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:38: `offset` needs `file`, for instance {file: wal, offset: 100}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

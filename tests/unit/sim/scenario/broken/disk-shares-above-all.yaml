@@ -1,5 +1,5 @@
 # 7:50: drop, tear and trash are shares of the same writes: more than 100% together
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:39: "10" needs a unit, for instance 10s or 10ms
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:40: `stall` can only be `true`; otherwise leave it out
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

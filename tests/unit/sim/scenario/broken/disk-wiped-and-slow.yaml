@@ -1,5 +1,5 @@
 # 7:20: `wipe` and `clone` replace the disk, so they cannot be combined with another fault
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

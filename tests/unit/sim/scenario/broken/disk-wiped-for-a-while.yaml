@@ -1,5 +1,5 @@
 # 7:51: `for` needs something that can be undone: a start, stop, crash, power-off, pause, partition, link, expire-certificate, or a fault of a disk, clock or CPU
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

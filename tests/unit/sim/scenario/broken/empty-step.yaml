@@ -1,5 +1,5 @@
 # 7:14: `within` belongs to `when`; for what a step should take there is `expect: {took: ..}`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:23: this belongs to an interval (`during`), not to the end
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 6:13: a recurring step needs `until`, the time at which the timeline ends
-version: 1
+version: 2
 scenario: t
 members: [n1]
 timeline:

@@ -1,5 +1,5 @@
 # 7:20: `exit` needs `within`: how long may it take (`within: 5s`)?
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

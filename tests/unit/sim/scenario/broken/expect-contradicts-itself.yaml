@@ -1,5 +1,5 @@
 # 7:34: `error` and `outcome: ok` contradict each other
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

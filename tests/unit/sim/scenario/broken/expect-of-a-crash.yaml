@@ -1,5 +1,5 @@
 # 7:33: `expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; expectations about an interval go under the scenario's own `expect`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 8:20: the step "a" began no fault that `heal` could end; a member returns with `start`, or after the step's `for`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:20: this interval ends after the run does (`until`)
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:14: this interval ends before it begins
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

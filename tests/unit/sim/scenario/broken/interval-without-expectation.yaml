@@ -1,5 +1,5 @@
 # 7:5: nothing is expected here: writes, linearizable-reads, serializable-reads, member-changes, or a metric such as served
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

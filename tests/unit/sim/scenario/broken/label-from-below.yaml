@@ -1,5 +1,5 @@
 # 7:13: "later" is neither a time (5s, 300ms) nor a label; no step above has `as`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

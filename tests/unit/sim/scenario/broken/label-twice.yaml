@@ -1,5 +1,5 @@
 # 8:28: label "a" is taken by the step at line 7
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

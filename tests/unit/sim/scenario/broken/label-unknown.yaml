@@ -1,5 +1,5 @@
 # 8:13: unknown label "dwon"; known here: down
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 8:13: "a" has no end: its step has no `for`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

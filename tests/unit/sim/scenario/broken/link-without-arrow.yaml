@@ -1,5 +1,5 @@
 # 7:20: `link` goes from a member to a member: `n1 -> n2`, or both ways: `n1 <-> n2`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:30: loss, delay, duplicate, reorder, rate, reset, hang, reject, port, larger-than, connections, clients and messages belong to `link` (`link: n1 -> n2`)
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

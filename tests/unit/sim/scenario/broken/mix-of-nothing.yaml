@@ -1,5 +1,5 @@
 # 6:13: `mix` is empty; write for instance {put: 1, get: 3}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

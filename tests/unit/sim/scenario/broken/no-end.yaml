@@ -1,4 +1,4 @@
 # 2:1: `until` is missing: the time at which the timeline ends
-version: 1
+version: 2
 scenario: t
 members: [n1]

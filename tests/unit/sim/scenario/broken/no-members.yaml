@@ -1,4 +1,4 @@
 # 2:1: `members` is missing: a list of names, or a map
-version: 1
+version: 2
 scenario: t
 until: 1s

@@ -1,4 +1,4 @@
 # 2:1: `scenario` is missing: the scenario's name
-version: 1
+version: 2
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 5:7: `from` needs `seed`, the seed of the recorded run
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 from: {build: x}

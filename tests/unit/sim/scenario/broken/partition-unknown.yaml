@@ -1,5 +1,5 @@
 # 7:26: unknown key "islate"; did you mean "isolate"?
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:36: `port` works only with `loss`, `reject`, `delay` and `rate`
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:21: a member cannot be compared with a number
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

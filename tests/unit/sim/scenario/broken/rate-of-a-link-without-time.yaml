@@ -1,5 +1,5 @@
 # 7:36: `rate` is bytes or bits in a second, for instance 100KiB/s or 4Mbit/s, not "5KiB"
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:39: unknown property "ip"; did you mean "id"?
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

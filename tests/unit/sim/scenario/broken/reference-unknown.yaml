@@ -1,5 +1,5 @@
 # 7:28: `${x}` names nothing: write ${MEMBER.id}, ${MEMBER.peer} or ${MEMBER.client}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

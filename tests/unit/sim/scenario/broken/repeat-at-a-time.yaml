@@ -1,5 +1,5 @@
 # 7:37: inside `repeat` a step has `after` or `when`: `at` would be the same time in each iteration
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

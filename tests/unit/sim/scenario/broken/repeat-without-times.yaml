@@ -1,5 +1,5 @@
 # 7:13: `repeat` is a map: {times: 3, steps: [...]}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 6:37: `requests` must be sorted by time
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

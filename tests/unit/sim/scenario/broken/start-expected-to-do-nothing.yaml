@@ -1,5 +1,5 @@
 # 7:33: `expect` of a start is ok, error, or a map with `error`, `exit` or `log`; or with `lost`, if the start begins a new cluster epoch
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:10: this step is never reached, because the timeline ends earlier (`until`)
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:10: `at` is a duration, for instance 5s or 300ms, not "-5s"
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

@@ -1,5 +1,5 @@
 # 7:31: step has both `stop` and `start`; a step can have only one action
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

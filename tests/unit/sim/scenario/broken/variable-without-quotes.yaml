@@ -1,5 +1,5 @@
 # 6:34: not YAML: did not find expected ',' or '}' (while parsing a flow mapping); inside {...}, a value with `${...}` or `: ` needs quotes
-version: 1
+version: 2
 scenario: t
 members: [n1]
 timeline:

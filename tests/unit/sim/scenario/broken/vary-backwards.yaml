@@ -1,5 +1,5 @@
 # 6:12: 9..1 is not a range of up to 1024 cases, the lower number first
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

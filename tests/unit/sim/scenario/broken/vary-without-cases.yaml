@@ -1,5 +1,5 @@
 # 6:7: `vary` gives cases to up to 4 names, for instance {timeout: [500, 1000]}
-version: 1
+version: 2
 scenario: t
 members: [n1, n2, n3]
 until: 10s

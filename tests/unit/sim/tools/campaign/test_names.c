@@ -44,7 +44,7 @@ static struct campaign *finished_campaign(const char *path, const char *known)
 static void begin(const char *known)
 {
     static const char text[] =
-        "version: 1\nscenario: one\nmembers: 1\nsettle: none\ntimeline: [{at: 0s, ctl: put a 1}]\n";
+        "version: 2\nscenario: one\nmembers: 1\nsettle: none\ntimeline: [{at: 0s, ctl: put a 1}]\n";
     char path[] = "quorate-names-XXXXXX.yaml";
     const int fd = mkstemps(path, 5);
     assert_int_equal(write(fd, text, sizeof(text) - 1), sizeof(text) - 1);

@@ -31,7 +31,7 @@ static int campaign(const char *expected, struct campaign_options options)
 {
     struct buf text = {.mem = mem_pool_mem(pool)};
     buf_printf(&text,
-               "version: 1\nscenario: s\nmembers: 1\nsettle: none\n"
+               "version: 2\nscenario: s\nmembers: 1\nsettle: none\n"
                "timeline: [{ctl: put a 1, expect: %s, as: write}]\n",
                expected);
     write_file("s.yaml", buf_cstr(&text));

@@ -39,7 +39,7 @@ static void test_signal_ends_campaign_and_keeps_results(void **state)
 {
     char path[] = "quorate-signal-XXXXXX.yaml";
     int fd = mkstemps(path, 5);
-    static const char text[] = "version: 1\nscenario: one\nmembers: [n1]\n"
+    static const char text[] = "version: 2\nscenario: one\nmembers: [n1]\n"
                                "timeline:\n  - {at: 1s, ctl: put color blue, expect: ok}\n";
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 28, -1);
     struct mem *mem = mem_pool_mem(pool);
@@ -133,7 +133,7 @@ static void test_resumed_campaign_counts_its_earlier_runs_without_repeating_them
     char path[] = "quorate-resume-XXXXXX.yaml";
     char db[] = "quorate-resume-XXXXXX";
     static const char text[] =
-        "version: 1\nscenario: one\nmembers: [n1]\n"
+        "version: 2\nscenario: one\nmembers: [n1]\n"
         "timeline:\n  - {at: 1s, ctl: get color, expect: {contains: blue}}\n";
     int fd = mkstemps(path, 5);
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 28, -1);

@@ -32,7 +32,7 @@ static enum answer_status status_after(const struct run_summary *runs, size_t co
     size_t mistake_count = 0;
     const struct figures figures = {0};
     const struct run_outcome outcome = {0};
-    assert_int_equal(scenario_parse(slice_str("{version: 1, scenario: own, members: 1, until: 1s}"),
+    assert_int_equal(scenario_parse(slice_str("{version: 2, scenario: own, members: 1, until: 1s}"),
                                     "own.yaml", &s, &mistakes, &mistake_count),
                      0);
     c.answers[0] = (struct answer){.event.name = "own", .accepted = true};

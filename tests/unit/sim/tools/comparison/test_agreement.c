@@ -15,7 +15,7 @@
 #include "runner/runner.h"
 #include "scenario/target.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 14s\n"
+#define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 14s\n"
 
 static const struct target simulated = {
     .name = "sim:etcd", .version = "etcd 3.5.30", .title = "s", .etcd = true, .simulated = true};

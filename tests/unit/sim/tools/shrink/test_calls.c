@@ -15,7 +15,7 @@
 #include "journal/journal.h"
 #include "runner/moments.h"
 
-#define HEAD "version: 1\nscenario: t\nfrom: {seed: 1}\n"
+#define HEAD "version: 2\nscenario: t\nfrom: {seed: 1}\n"
 
 struct fixture {
     struct mem_pool *pool;

@@ -12,7 +12,7 @@
 #include "shrink/blame.h"
 
 /* The run fails because n1 is down at the end. */
-static const char text[] = "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\n"
+static const char text[] = "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\n"
                            "load: {clients: 2, rate: 20/s open}\n"
                            "timeline:\n"
                            "  - {at: 1s, crash: n2, for: 500ms}\n"
@@ -87,7 +87,7 @@ static void test_a_slow_command_does_not_become_an_unfinished_one(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 3s\ntimeline:\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nuntil: 3s\ntimeline:\n"
               "  - {at: 500ms, pause: n1, for: 1s}\n"
               "  - {at: 600ms, ctl: put a 1, expect: {took: <= 300ms}}\n");
     struct shrink shrink = shrink_failing(&f, 1);
@@ -103,7 +103,7 @@ static void test_a_long_run_begins_shortly_before_its_failure(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 25s\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 25s\n"
               "budget: none\nprobe: {put: 100ms}\ntimeline:\n"
               "  - {at: 2s, ctl: \"member add n4 --peer-urls=${n4.peer}\"}\n"
               "  - {after: 1s, start: n4}\n"
@@ -124,7 +124,7 @@ static void test_two_faults_among_many_random_ones_are_found(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 60s\nbudget: none\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 60s\nbudget: none\n"
               "load: {clients: 4, rate: 40/s open}\n"
               "nemesis: {pause: {mean-every: 1s, for: 10ms..500ms}}\ntimeline:\n"
               "  - {at: 30s, disk: {member: all, lie: true, drop: 100%}}\n"
@@ -145,7 +145,7 @@ static void test_an_acknowledged_request_is_left(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2]\nleader: n1\nuntil: 8s\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2]\nleader: n1\nuntil: 8s\n"
               "probe: {put: 500ms}\ntimeline: [{at: 2s, crash: n2}]\n"
               "expect: [{at: end, leader: n1}]\n");
     struct shrink shrink = shrink_failing(&f, 1);
@@ -170,7 +170,7 @@ static void test_the_small_run_fails_with_more_seeds(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\n"
               "timeline: [{at: 2s, pause: n1, for: 1200ms}]\n"
               "expect: [{at: end, leader: n1}]\n");
     uint64_t before = 0;
@@ -209,7 +209,7 @@ static void test_the_story_ends_with_the_failure(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nprobe: {put: 100ms}\nuntil: 9s\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nprobe: {put: 100ms}\nuntil: 9s\n"
               "timeline: [{at: 1s, power-off: n1, for: 2s}]\n"
               "expect: [{during: 2s .. 3s, writes: {must: 100ms}}]\n");
     struct buf story = {.mem = f.mem};
@@ -251,7 +251,7 @@ static void test_a_run_that_passes_is_refused(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 1s\n");
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nuntil: 1s\n");
     struct shrink shrink = {.mem = f.mem, .build = "test", .seeds = 1, .limit_ns = 60 * SEC_NS};
     assert_int_equal(shrink_run(&shrink, f.s, &f.options, &f.why), ERR_NOT_FOUND);
     assert_string_equal(buf_cstr(&f.why), "the run does not fail: pass");
@@ -263,7 +263,7 @@ static void test_a_limit_that_passes_in_the_first_run_still_gives_a_file(void **
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 1s\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nuntil: 1s\n"
               "expect: [{at: end, voters: 2}]\n");
     struct shrink shrink = {.mem = f.mem, .build = "test", .seeds = 1, .limit_ns = 0};
     assert_int_equal(shrink_run(&shrink, f.s, &f.options, &f.why), 0);
@@ -290,7 +290,7 @@ static void test_a_trial_stops_at_its_own_failure_only(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 9s\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1]\nuntil: 9s\n"
               "timeline: [{at: 1s, ctl: get a, expect: {contains: b}}]\n");
     struct run *whole = run_new(f.s, &f.options);
     run_stop_at(whole, "election/one-leader");
@@ -324,7 +324,7 @@ static void test_blame_names_the_cause(void **state)
 }
 
 static const char limited[] =
-    "version: 1\nscenario: t\nmembers: 3\nprobe: {put: 500ms}\nuntil: 4s\n"
+    "version: 2\nscenario: t\nmembers: 3\nprobe: {put: 500ms}\nuntil: 4s\n"
     "timeline:\n"
     "  - {at: 0s, ctl: lease grant 60, as: grant}\n"
     "  - {ctl: \"put a 1 --lease=${grant.lease}\"}\n"
@@ -335,7 +335,7 @@ static void test_members_keep_an_address_that_a_command_names(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 3s\ntimeline:\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 3s\ntimeline:\n"
               "  - {at: 1s, ctl: \"member update ${n3.id} --peer-urls=http://10.0.0.3:2380\", "
               "expect: {error: refused}}\n");
     struct shrink shrink = shrink_failing(&f, 1);
@@ -348,7 +348,7 @@ static void test_each_use_of_a_repeated_flag_keeps_its_address(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 3s\ntimeline:\n"
+    setup(&f, "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 3s\ntimeline:\n"
               "  - {at: 1s, ctl: \"get a --endpoints=10.0.0.3:2379 --endpoints=${n3.client}\", "
               "expect: {error: refused}}\n");
     struct shrink shrink = shrink_failing(&f, 1);

@@ -9,7 +9,7 @@
 #include "impl.h"
 
 static const char text[] =
-    "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nspares: [n4]\nuntil: 9s\ntimeline:\n"
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nspares: [n4]\nuntil: 9s\ntimeline:\n"
     "  - {at: 1s, crash: n2, for: 10ms}\n"
     "  - {after: 1s, crash: n3, for: 10ms}\n"
     "  - {at: 1s, ctl: snapshot save a.db, host: client}\n"

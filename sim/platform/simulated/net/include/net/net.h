@@ -43,9 +43,6 @@ struct net_options {
      * stops both, and after a cut a connection stays silent until its next retransmission. False:
      * the link holds the bytes back, as a proxy would. */
     bool tcp_backoff;
-    /* True: when a fault ends, connections get at once what it has delayed or held. False: that
-     * keeps its delay, and later bytes wait behind it. */
-    bool releases_delayed;
     uint32_t split_ppm; /* share of chunks that arrive in two pieces */
     /* maximum number of bytes of a stream that were sent and not yet read by the peer; a round trip
      * of more than 2 ms enlarges it */

@@ -4,11 +4,10 @@
 static const struct net_fault half_minute = {.delay_min_ns = 30 * SEC_NS,
                                              .delay_max_ns = 30 * SEC_NS};
 
-static struct fixture *connected(bool releases_delayed, bool is_link)
+static struct fixture *connected(bool is_link)
 {
     struct net_options options = net_options_default;
     options.tcp_backoff = true;
-    options.releases_delayed = releases_delayed;
     struct fixture *f = fixture_new(&options);
     net_pair(f, is_link);
     return f;
@@ -43,7 +42,7 @@ static void test_later_bytes_do_not_wait_for_a_fault_that_has_ended(void **state
         {.hang = true, .delay_min_ns = 30 * SEC_NS, .delay_max_ns = 30 * SEC_NS}};
     (void)state;
     for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
-        assert_in_range(wait_after(connected(true, false), faults[i]), 0, MS_NS);
+        assert_in_range(wait_after(connected(false), faults[i]), 0, MS_NS);
     }
 }
 
@@ -52,19 +51,13 @@ static void test_a_retransmission_does_not_wait_for_a_delay_that_has_ended(void 
     struct net_fault lossy = half_minute;
     (void)state;
     lossy.loss_ppm = NET_LOSS_OF_ALL;
-    assert_in_range(wait_after(connected(true, false), lossy), 0, SEC_NS);
-}
-
-static void test_without_the_option_later_bytes_wait(void **state)
-{
-    (void)state;
-    assert_true(wait_after(connected(false, false), half_minute) > 29 * SEC_NS);
+    assert_in_range(wait_after(connected(false), lossy), 0, SEC_NS);
 }
 
 static void test_a_delay_that_remains_keeps_its_share(void **state)
 {
     const struct net_fault remaining = {.delay_min_ns = 2 * SEC_NS, .delay_max_ns = 2 * SEC_NS};
-    struct fixture *f = connected(true, false);
+    struct fixture *f = connected(false);
     const int64_t sent_ns = f->engine.now_ns;
     (void)state;
     net_fault_add(f->net, "remaining", f->machine[0], f->machine[1], &remaining);
@@ -79,7 +72,7 @@ static void test_a_delay_that_remains_keeps_its_share(void **state)
 
 static void test_delayed_records_are_released_in_order(void **state)
 {
-    struct fixture *f = connected(true, true);
+    struct fixture *f = connected(true);
     (void)state;
     net_break(f, &(struct net_fault){.delay_min_ns = SEC_NS, .delay_max_ns = 30 * SEC_NS});
     for (uint32_t i = 0; i < 20; i++) {
@@ -104,7 +97,7 @@ static bool is_recovering(const struct fixture *f)
 
 static void test_a_link_recovers_from_the_end_of_a_cut_until_the_retransmission(void **state)
 {
-    struct fixture *f = connected(true, false);
+    struct fixture *f = connected(false);
     (void)state;
     net_break(f, &(struct net_fault){.blocked = true});
     net_say(f, &f->server, "a");
@@ -118,24 +111,9 @@ static void test_a_link_recovers_from_the_end_of_a_cut_until_the_retransmission(
     fixture_free(f);
 }
 
-static void test_a_link_recovers_until_its_delayed_data_has_arrived(void **state)
-{
-    struct fixture *f = connected(false, false);
-    (void)state;
-    net_break(f, &half_minute);
-    net_say(f, &f->client, "a");
-    assert_true(net_heal(f->net, "fault"));
-    net_run_for(f, 29 * SEC_NS);
-    assert_true(is_recovering(f));
-    net_run_for(f, 2 * SEC_NS);
-    net_say(f, &f->client, "b");
-    assert_false(is_recovering(f));
-    fixture_free(f);
-}
-
 static void test_a_half_open_connection_recovers_by_its_keep_alive(void **state)
 {
-    struct fixture *f = connected(true, false);
+    struct fixture *f = connected(false);
     (void)state;
     net_vanish(f->server.end);
     assert_false(is_recovering(f)); /* nothing would end the wait */
@@ -154,11 +132,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_later_bytes_do_not_wait_for_a_fault_that_has_ended),
         cmocka_unit_test(test_a_retransmission_does_not_wait_for_a_delay_that_has_ended),
-        cmocka_unit_test(test_without_the_option_later_bytes_wait),
         cmocka_unit_test(test_a_delay_that_remains_keeps_its_share),
         cmocka_unit_test(test_delayed_records_are_released_in_order),
         cmocka_unit_test(test_a_link_recovers_from_the_end_of_a_cut_until_the_retransmission),
-        cmocka_unit_test(test_a_link_recovers_until_its_delayed_data_has_arrived),
         cmocka_unit_test(test_a_half_open_connection_recovers_by_its_keep_alive),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,6 @@ struct watcher {
     struct fixture *f;
     struct tcp_wait last;
     size_t count;
-    int64_t skipped_ns;
 };
 
 static size_t on_began(struct tcp_observer *observer, const struct tcp_wait *wait)
@@ -33,14 +32,9 @@ static void on_ended(struct tcp_observer *observer, size_t number)
     w->last.until_ns = w->f->engine.now_ns;
 }
 
-static void on_skipped(struct tcp_observer *observer, int64_t silence_ns)
-{
-    container_of(observer, struct watcher, observer)->skipped_ns = silence_ns;
-}
-
 static void watch(struct watcher *w, struct fixture *f)
 {
-    *w = (struct watcher){.observer = {on_began, on_closed, on_ended, on_skipped}, .f = f};
+    *w = (struct watcher){.observer = {on_began, on_closed, on_ended}, .f = f};
     net_observe(f->net, &w->observer);
 }
 
@@ -339,19 +333,6 @@ static void test_reader_waits_for_its_keep_alive_after_a_reset_of_the_peer(void 
     assert_int_equal(w.last.until_ns, begin_ns + 30 * SEC_NS + MS_NS);
 }
 
-static void test_instant_heal_reports_the_skipped_silence(void **state)
-{
-    struct fixture *f = *state;
-    struct watcher w;
-    net_pair(f, false);
-    watch(&w, f);
-    net_break(f, &cut);
-    net_say(f, &f->client, "held");
-    heal_after(f, 4 * SEC_NS);
-    assert_in_range(w.skipped_ns, 2500 * MS_NS, 3000 * MS_NS);
-    assert_int_equal(w.count, 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -370,7 +351,6 @@ int main(void)
         cmocka_unit_test(test_wait_lasts_from_the_heal_to_the_retransmission),
         NET_CASE(test_wait_for_large_packets_begins_at_the_heal),
         NET_CASE(test_reader_waits_for_its_keep_alive_after_a_reset_of_the_peer),
-        NET_CASE(test_instant_heal_reports_the_skipped_silence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@
 #define TRIES 2
 
 static const char scenario[] =
-    "version: 1\nscenario: t\nmembers: [n1]\nuntil: 8s\naudit: none\nflags: {bcrypt-cost: 4, "
+    "version: 2\nscenario: t\nmembers: [n1]\nuntil: 8s\naudit: none\nflags: {bcrypt-cost: 4, "
     "strict-reconfig-check: false}\n"
     "load: [{clients: 2, keys: {count: 4}, rate: %d/s open, mix: {%s}}]\ntimeline: [%s]\n";
 

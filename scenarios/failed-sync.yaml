@@ -9,7 +9,12 @@ leader: n1
 probe: {put: 100ms, get: 500ms}
 timeline:
   - {at: 2s, disk: {member: n1, fail: {op: sync, count: 1}}}
-  - {exit: n1, within: 2s, expect: {exit: 1, log: [stopping before anything else is acknowledged]}, as: gone}
+  - exit: n1
+    within: 2s
+    as: gone
+    expect:
+      exit: 1
+      log: {quorated: stopping before anything else is acknowledged, etcd: [failed to save, input/output error]}
   - {when: leader != none and leader != n1, within: 5s}
   - {after: gone + 6s, start: n1}
 until: 16s

@@ -8,7 +8,15 @@ timeline:
   - {at: 1s, ctl: put color blue, expect: ok}
   - {at: 2s, disk: {member: n1, rot: {file: wal, offset: 310}}}
   - {at: 3s, crash: n1}
-  - {at: 4s, start: n1, expect: {exit: 1, log: [no other voter to recover them from, --force-new-cluster], within: 5s}}
-  - {at: 10s, start: {member: n1, flags: {force-new-cluster: true}}, expect: {exit: 1, log: [no committed entry is left before them, restore a backup], within: 5s}}
+  - at: 4s
+    start: n1
+    expect:
+      exit: 1
+      log: {quorated: [no other voter to recover them from, --force-new-cluster], etcd: crc mismatch}
+  - at: 10s
+    start: {member: n1, flags: {force-new-cluster: true}}
+    expect:
+      exit: 1
+      log: {quorated: [no committed entry is left before them, restore a backup], etcd: crc mismatch}
 until: 16s
 settle: none

@@ -58,11 +58,32 @@ static const struct key_rule command_keys[] = {
     {"lost", refuse_lost, NULL, NULL},
 };
 
+static const struct key_rule log_keys[] = {
+    {"etcd", IN_EXPECT(etcd_logs), "texts", "Strings that must all appear in the log of etcd"},
+    {"quorated", IN_EXPECT(logs), "texts", "Strings that must all appear in the log of quorated"},
+};
+
+static void read_log(struct parser *p, void *into, const struct tree *t)
+{
+    struct step_expect *e = ((struct step_expect_reading *)into)->e;
+    const size_t before = p->m->count;
+    if (t->kind != TREE_MAP) {
+        value_texts(p, t, "`log`", &e->logs);
+        return;
+    }
+    MAP_READ(p, t, "`log`", log_keys, into);
+    if (p->m->count == before && (e->logs.count == 0 || e->etcd_logs.count == 0)) {
+        diagnostic_add(p->m, t->at,
+                       "`log` as a map needs texts for both `etcd` and `quorated`; for one "
+                       "server, write only the texts");
+    }
+}
+
 static const struct key_rule start_keys[] = {
     {"error", IN_EXPECT(errors), "texts",
      "The member must exit with an error, and have logged one of these strings"},
     {"exit", IN_EXPECT(exit), "comparison", "Expected exit code"},
-    {"log", IN_EXPECT(logs), "texts", "Strings that must all appear in the member's log"},
+    {"log", read_log, "texts | log-by-server", "Strings that must all appear in the member's log"},
     {"within", IN_EXPECT(within_ns), "duration", "How long the member is watched; default: 5s"},
     {"lost", IN_EXPECT(lost), "comparison",
      "Number of committed writes that the new cluster epoch may lose; default: 0"},
@@ -70,7 +91,7 @@ static const struct key_rule start_keys[] = {
 
 static const struct key_rule exit_keys[] = {
     {"exit", IN_EXPECT(exit), "comparison", "Expected exit code"},
-    {"log", IN_EXPECT(logs), "texts", "Strings that must all appear in the member's log"},
+    {"log", read_log, "texts | log-by-server", "Strings that must all appear in the member's log"},
 };
 
 static void find_placeholders(struct parser *p, struct step_expect *e, const struct tree *t,
@@ -636,6 +657,7 @@ void expects_schema(struct json *j)
                   sizeof(expectation_keys) / sizeof(expectation_keys[0]), condition, 1);
     SCHEMA_TABLE(j, "of-command", "", command_keys);
     SCHEMA_TABLE(j, "of-start", "", start_keys);
+    SCHEMA_TABLE(j, "log-by-server", "etcd quorated", log_keys);
     SCHEMA_TABLE(j, "limit", "must", limit_keys);
     schema_words(j, "result", other_results, 4);
     static const char *const other_demands[] = {"ok",   "succeed", "available",

@@ -28,12 +28,12 @@ static unsigned read_set(struct parser *p, const struct tree *t, const char *wha
 }
 
 /* True for the fingerprint of a failure that the scenario's expectations or its applications
- * define, and that is checked with any server. NULL stands for a run without a failure. */
+ * define, and that means the same with any server. NULL stands for a run without a failure. */
 static bool is_independent_of_server(const char *fails)
 {
     static const char *const own[] = {"expect/", "step/", "application/", "epoch/lost",
                                       "epoch/split-brain"};
-    /* On etcd, `oracle-may` and the expected `log` of a member are left out. */
+    /* On etcd, the oracle predicts less, and members log other texts. */
     static const char *const only_ours[] = {"expect/oracle-may", "step/start/", "step/exit/"};
     bool is_independent = fails == NULL;
     for (size_t i = 0; i < COUNT(own) && fails != NULL; i++) {

@@ -11,16 +11,13 @@ bool timeline_is_cut(const struct journal *journal)
     return journal->cut_short && journal->end_ns < journal->until_ns && !is_cut_later;
 }
 
-/* Returns NEVER_NS if the rest of the timeline decides the time. */
-static int64_t final_point_ns(const struct journal *journal, const struct point *point)
+static bool names_recurring_step(const struct journal *journal, const struct point *point)
 {
-    if (point->kind == POINT_STEP || point->kind == POINT_STEP_END) {
-        const struct trigger *trigger = &journal->s->steps[point->step].trigger;
-        if (trigger->kind == TRIGGER_EVERY || trigger->each) {
-            return NEVER_NS;
-        }
+    if (point->kind == POINT_ABSOLUTE) {
+        return false;
     }
-    return journal_point_ns(journal, point);
+    const struct trigger *trigger = &journal->s->steps[point->step].trigger;
+    return trigger->kind == TRIGGER_EVERY || trigger->each;
 }
 
 static int64_t rest_ns(const struct journal *journal, int64_t now_ns, int64_t to_ns)
@@ -39,11 +36,12 @@ struct span span_of_timeline(const struct journal *journal)
 struct span span_of_interval(const struct journal *journal, const struct interval_expect *e)
 {
     if (!timeline_is_cut(journal)) {
-        return (struct span){journal_point_ns(journal, &e->from), journal_point_ns(journal, &e->to),
-                             0};
+        return (struct span){interval_from_ns(journal, e), journal_point_ns(journal, &e->to), 0};
     }
-    struct span span = {final_point_ns(journal, &e->from), journal_point_ns(journal, &e->to), 0};
-    if (final_point_ns(journal, &e->to) != NEVER_NS) {
+    struct span span = {interval_from_ns(journal, e), journal_point_ns(journal, &e->to), 0};
+    /* The rest of the timeline decides when a recurring step fires for the last time. */
+    span.from_ns = names_recurring_step(journal, &e->from) ? NEVER_NS : span.from_ns;
+    if (span.to_ns != NEVER_NS && !names_recurring_step(journal, &e->to)) {
         span.rest_ns = rest_ns(journal, journal->end_ns, span.to_ns);
     } else {
         span.to_ns = span.to_ns != NEVER_NS ? span.to_ns : journal->end_ns + e->to.offset_ns;

@@ -115,3 +115,24 @@ struct downtime_result downtime_against_demand(struct journal *journal, enum ser
     return d.ns > limit_ns ? result_of(journal, &d, service, GROUP_CLUSTER)
                            : (struct downtime_result){0};
 }
+
+struct downtime_result uptime_against_demand(struct journal *journal, enum service service,
+                                             int64_t from_ns, int64_t to_ns)
+{
+    if (service == SERVICE_MEMBERS) {
+        return (struct downtime_result){0}; /* a healthy cluster may refuse each of them */
+    }
+    const struct downtime_query q = {journal, service, GROUP_CLUSTER, from_ns, to_ns};
+    const struct uptime up = uptime_untried(&q);
+    if (up.to_ns == up.from_ns) {
+        return (struct downtime_result){0};
+    }
+    return (struct downtime_result){
+        .is_found = true,
+        .got = text_printf(journal->mem, "the cluster was healthy from %ss to %ss",
+                           failure_time(journal, up.from_ns), failure_time(journal, up.to_ns)),
+        .why = text_printf(journal->mem,
+                           "too few requests were sent in that time; add `probe: {%s: 100ms}`",
+                           probe_keys[service]),
+        .origin = {.from_ns = up.from_ns, .to_ns = up.to_ns}};
+}

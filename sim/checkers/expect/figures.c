@@ -397,7 +397,7 @@ bool expected_figures_await_requests(const struct journal *journal)
     }
     for (size_t i = 0; i < journal->s->interval_count && !awaits; i++) {
         const struct interval_expect *e = &journal->s->intervals[i];
-        awaits = list_awaits(journal, &e->figures, journal_point_ns(journal, &e->from),
+        awaits = list_awaits(journal, &e->figures, interval_from_ns(journal, e),
                              journal_point_ns(journal, &e->to));
     }
     return awaits;

@@ -28,6 +28,8 @@ struct span {
 /* True if the timeline would have gone on. A run may also be cut short after its timeline. */
 bool timeline_is_cut(const struct journal *journal);
 struct span span_of_timeline(const struct journal *journal);
+/* Returns when the interval begins. One that begins with a step includes the work of that step. */
+int64_t interval_from_ns(const struct journal *journal, const struct interval_expect *e);
 struct span span_of_interval(const struct journal *journal, const struct interval_expect *e);
 /* True if the whole run has no further request or response for this span. */
 bool span_is_final(const struct journal *journal, const struct span *span);
@@ -56,6 +58,9 @@ bool downtime_awaits_end(const struct journal *journal, const struct figure_expe
 /* For `must`, by which each request has to be served within `limit_ns`. */
 struct downtime_result downtime_against_demand(struct journal *journal, enum service service,
                                                int64_t limit_ns, int64_t from_ns, int64_t to_ns);
+/* For `cannot`: finds a time in which the cluster was healthy, and no client tried. */
+struct downtime_result uptime_against_demand(struct journal *journal, enum service service,
+                                             int64_t from_ns, int64_t to_ns);
 
 /* evidence.c */
 /* Leaves it to the campaign to require that some run has seen `what`. */
@@ -97,9 +102,9 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
 /* relays.c: adds each relay that has tested nothing to the steps that were not done. */
 void note_untested_relays(const struct facts *facts);
 
-/* untested.c */
-/* Adds a caveat for what stands at this place of the file. */
-void note_untested(struct journal *journal, struct position at, const char *text);
+/* steps.c */
+/* Returns by how much a client may overstate the duration of its request. */
+int64_t client_slack_ns(const struct journal *journal);
 
 /* legacy_messages.c */
 /* Ends with a row of NULL. */

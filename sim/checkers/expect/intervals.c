@@ -22,12 +22,39 @@ struct interval_checking {
     const struct op *wrong;
 };
 
+/* True if the step has its effect from the moment it fires, and finishes later. Other steps finish
+ * at once, or wait for something until they finish. */
+static bool takes_time(const struct step *step)
+{
+    const struct action *a = &step->action;
+    return a->restart.kind != RESTART_NONE || a->kind == ACTION_STOP || a->kind == ACTION_CTL ||
+           a->kind == ACTION_UPGRADE;
+}
+
+int64_t interval_from_ns(const struct journal *journal, const struct interval_expect *e)
+{
+    const struct point *from = &e->from;
+    const bool includes_step = from->kind == POINT_STEP && from->offset_ns <= 0 &&
+                               takes_time(&journal->s->steps[from->step]) &&
+                               journal->steps[from->step].fired_ns != NEVER_NS;
+    return includes_step ? journal->steps[from->step].fired_ns + from->offset_ns
+                         : journal_point_ns(journal, from);
+}
+
+/* True if the interval begins with a step whose full effect comes only when it has finished, such
+ * as a `stop`. Until then, `cannot` demands nothing. */
+static bool begins_gradually(const struct journal *journal, const struct interval_expect *e)
+{
+    return e->from.kind == POINT_STEP &&
+           journal->s->steps[e->from.step].action.restart.kind == RESTART_NONE;
+}
+
 static void check_op(struct interval_checking *j, const struct op *op)
 {
     bool returned = op->return_ns != NEVER_NS;
     bool ok = returned && op->outcome == LOAD_OK;
     if (j->e->demand[j->service] == DEMAND_CANNOT) {
-        j->attempts++;
+        j->attempts += op->usual || op->fresh || op->load;
         j->wrong = j->wrong == NULL && ok && op->return_ns < j->to ? op : j->wrong;
         return;
     }
@@ -49,21 +76,37 @@ static void check_op(struct interval_checking *j, const struct op *op)
     }
 }
 
+/* True for a command that cannot be the cause of a failure after the interval: one that only reads
+ * or writes keys, or whose last firing was before its end. */
+static bool is_harmless_command(const struct journal *journal, size_t index, int64_t to_ns)
+{
+    const struct step_record *st = &journal->steps[index];
+    if (journal->s->steps[index].action.kind != ACTION_CTL) {
+        return false;
+    }
+    const bool uses_keys = st->op != SIZE_MAX && journal->ops.items[st->op].service < SERVICE_MEMBERS;
+    return uses_keys || st->fired_ns < to_ns;
+}
+
 /* Returns when the first step acted whose effect may lie after the interval; INT64_MAX: none
  * has. */
-static int64_t quiet_until(const struct journal *journal, int64_t to_ns)
+static int64_t quiet_until(const struct journal *journal, const struct point *to, int64_t to_ns)
 {
     int64_t until_ns = INT64_MAX;
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step_record *st = &journal->steps[i];
         enum action_kind kind = journal->s->steps[i].action.kind;
-        if (kind == ACTION_WAIT || st->fired_ns == NEVER_NS) {
+        const bool ends_interval = to->kind == POINT_STEP && to->step == i;
+        if (kind == ACTION_WAIT || st->fired_ns == NEVER_NS ||
+            (!ends_interval && is_harmless_command(journal, i, to_ns))) {
             continue;
         }
         /* Of a step that recurs, only the last firing is known. */
         int64_t acted_ns = st->firings > 1 && st->fired_ns > to_ns ? to_ns : st->fired_ns;
         bool later = st->finished_ns >= to_ns || st->finished_ns < st->fired_ns;
         acted_ns = later ? acted_ns : st->ended_ns >= to_ns ? st->ended_ns : INT64_MAX;
+        /* What other steps do within the interval excuses no failure there. */
+        acted_ns = ends_interval ? acted_ns : MAX(acted_ns, to_ns);
         until_ns = acted_ns < until_ns ? acted_ns : until_ns;
     }
     return until_ns;
@@ -72,7 +115,8 @@ static int64_t quiet_until(const struct journal *journal, int64_t to_ns)
 static void check_ops(struct interval_checking *j, bool lasting)
 {
     ARRAY_EACH (op, j->journal->ops) {
-        bool counts = op->usual || op->fresh || (op->load && lasting);
+        bool counts = op->usual || op->fresh || (op->load && lasting) ||
+                      j->e->demand[j->service] == DEMAND_CANNOT;
         if (op->service == j->service && counts && op->call_ns >= j->from && op->call_ns < j->to &&
             !op->settling) {
             check_op(j, op);
@@ -128,11 +172,11 @@ static void fail_interval(struct interval_checking *j)
 static bool fails_by_downtime(struct interval_checking *j)
 {
     struct journal *journal = j->journal;
-    if (j->e->demand[j->service] == DEMAND_CANNOT) {
-        return false;
-    }
+    /* Polling may show the end of a downtime late. */
+    const int64_t late_ns =
+        j->e->limit_ns[j->service] > 0 ? journal->platform.slack_ns - client_slack_ns(journal) : 0;
     const struct downtime_result d =
-        downtime_against_demand(journal, j->service, j->bound, j->from, j->to);
+        downtime_against_demand(journal, j->service, j->bound + late_ns, j->from, j->to);
     if (!d.is_found || (!d.is_proven && j->attempts < ATTEMPTS_MIN)) {
         return false;
     }
@@ -151,6 +195,46 @@ static bool fails_by_downtime(struct interval_checking *j)
             .name = d.is_proven ? name : NULL,
             .origin = d.origin});
     return true;
+}
+
+/* Fails a `cannot` under which no request was served, if none was sent to a healthy cluster. */
+static bool fails_by_uptime(struct interval_checking *j)
+{
+    struct journal *journal = j->journal;
+    const struct downtime_result d = uptime_against_demand(journal, j->service, j->from, j->to);
+    if (!d.is_found || j->attempts < ATTEMPTS_MIN) {
+        return false;
+    }
+    const char *text =
+        text_printf(journal->mem, "%s cannot be served during %s, which cannot be checked",
+                    scenario_service_name(j->service), j->e->text);
+    rule_broken(journal, RULE_EXPECT_ATTEMPTS,
+                (struct breach){.at = j->e->demand_at[j->service],
+                                .text = text,
+                                .expected = "no request can be served",
+                                .got = d.got,
+                                .why = d.why,
+                                .origin = d.origin});
+    return true;
+}
+
+static void fail_open_requests(struct interval_checking *j)
+{
+    struct journal *journal = j->journal;
+    const char *text =
+        text_printf(journal->mem, "%s must be served during %s, which cannot be checked",
+                    scenario_service_name(j->service), j->e->text);
+    const char *got = text_printf(
+        journal->mem, "%zu %s of the interval %s not served, but had not used up the time limit",
+        j->open, j->open == 1 ? "request" : "requests", j->open == 1 ? "was" : "were");
+    const char *why = "the interval ended or the client gave up before that; set a shorter limit, "
+                      "such as {must: 1s}, or end the interval earlier";
+    rule_broken(journal, RULE_EXPECT_ATTEMPTS,
+                (struct breach){.at = j->e->demand_at[j->service],
+                                .text = text,
+                                .got = got,
+                                .why = failure_wrapped(journal, why),
+                                .origin = {.from_ns = j->from, .to_ns = j->to}});
 }
 
 void fail_open_interval(struct journal *journal, const struct interval_expect *e)
@@ -204,19 +288,21 @@ static struct interval_checking look_at(struct journal *journal, const struct in
                                   .from = span.from_ns,
                                   .to = span.to_ns,
                                   .is_final = span_is_final(journal, &span)};
+    if (j.from != NEVER_NS && e->demand[service] == DEMAND_CANNOT && begins_gradually(journal, e)) {
+        j.from = journal_point_ns(journal, &e->from);
+    }
     if (j.from == NEVER_NS || j.to == NEVER_NS) {
         return j;
     }
     j.bound =
         service == SERVICE_SERIALIZABLE ? journal->oracle.bound_local_ns : journal->oracle.bound_ns;
-    j.bound =
-        e->limit_ns[service] > 0 ? e->limit_ns[service] + journal->platform.slack_ns : j.bound;
-    j.quiet_until = quiet_until(journal, j.to);
+    j.bound = e->limit_ns[service] > 0 ? e->limit_ns[service] + client_slack_ns(journal) : j.bound;
+    j.quiet_until = quiet_until(journal, &e->to, j.to);
     j.is_quiet = j.quiet_until == INT64_MAX;
     j.quiet_until = MIN(j.quiet_until, journal_observed_ns(journal));
     /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
      * it only counts for *must* if the other requests are too few. */
-    check_ops(&j, e->demand[service] == DEMAND_CANNOT);
+    check_ops(&j, false);
     if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN &&
         (j.is_final || !may_get_other_requests(&j))) {
         j.attempts = j.open = 0;
@@ -258,7 +344,7 @@ static void check_interval(struct journal *journal, const struct interval_expect
     rule_held(journal, RULE_EXPECT_INTERVAL);
     if (j.wrong != NULL) {
         fail_interval(&j);
-    } else if (fails_by_downtime(&j)) {
+    } else if (e->demand[service] == DEMAND_CANNOT ? fails_by_uptime(&j) : fails_by_downtime(&j)) {
         return;
     } else if (j.attempts < ATTEMPTS_MIN) {
         const char *text = text_printf(journal->mem,
@@ -270,18 +356,11 @@ static void check_interval(struct journal *journal, const struct interval_expect
                     (struct breach){.at = e->demand_at[service],
                                     .text = text,
                                     .origin = {.from_ns = j.from, .to_ns = j.to}});
+    } else if (j.open > 0) {
+        fail_open_requests(&j);
     } else {
         rule_held(journal, RULE_EXPECT_ATTEMPTS);
         rule_held(journal, RULE_EXPECT_DURING);
-    }
-    if (j.wrong == NULL && j.open > 0) {
-        note_untested(
-            journal, e->demand_at[service],
-            text_printf(journal->mem,
-                        "%zu %s of the interval %s not served, but this is unchecked, because the "
-                        "time limit ended after the interval; {must: 1s} sets a shorter limit",
-                        j.open, j.open == 1 ? "request" : "requests",
-                        j.open == 1 ? "was" : "were"));
     }
 }
 

@@ -43,11 +43,24 @@ static bool is_drawn_recovery(const struct scenario *s, const struct step *step)
             member_flag(&nobody, &step->action.flags, "force-new-cluster") != NULL);
 }
 
-static bool is_expected(const struct journal *journal, size_t epoch)
+static bool has_lost(const struct step *step)
+{
+    return step->expect.lost.op != COMPARE_NONE;
+}
+
+static bool allows_loss(const struct step *step)
+{
+    const struct compare *lost = &step->expect.lost;
+    return has_lost(step) && !is_exceeded_for_good(lost, 1);
+}
+
+/* True if a drawn recovery has begun the epoch, or a step that `declares` it. */
+static bool is_expected(const struct journal *journal, size_t epoch,
+                        bool (*declares)(const struct step *))
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
-        if ((step->expect.lost.op != COMPARE_NONE || is_drawn_recovery(journal->s, step)) &&
+        if ((declares(step) || is_drawn_recovery(journal->s, step)) &&
             step_enters(journal, i, epoch)) {
             return true;
         }
@@ -196,7 +209,7 @@ static bool check_epoch(struct journal *journal, size_t index)
                          journal->members[epoch->member].spec->name));
         return false;
     }
-    if (is_expected(journal, index) || may_become_expected(journal) ||
+    if (is_expected(journal, index, has_lost) || may_become_expected(journal) ||
         (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
         return false;
     }
@@ -247,13 +260,51 @@ void check_lost_writes_after_backup(const struct facts *facts)
     }
 }
 
-/* A new cluster may begin, or begin to serve, after the timeline. For the others nothing changes,
- * unless the old cluster still runs. It then gets Quorate's own writes, which are no loss. */
+/* Returns how many writes Quorate's own clients have sent to the clusters before this epoch, after
+ * the timeline. */
+static int64_t own_late_writes(const struct journal *journal, size_t epoch)
+{
+    int64_t count = 0;
+    ARRAY_EACH (call, journal->calls.calls) {
+        const enum call_source source = call->route->client->source;
+        const bool is_own = source == SOURCE_SETTLE || source == SOURCE_AUDIT ||
+                            (source == SOURCE_PROBE && call->queued_ns >= journal->end_ns);
+        const bool writes = call->method == METHOD_PUT || call->method == METHOD_TXN ||
+                            call->method == METHOD_DELETE_RANGE ||
+                            call->method == METHOD_LEASE_REVOKE;
+        if (is_own && writes && call->sent_order != CALL_NONE && call->sent_ns >= journal->end_ns) {
+            const size_t member = journal_find_endpoint(journal, call->route->endpoint);
+            count += epoch_of_machine(journal, member, call->sent_ns) < epoch;
+        }
+    }
+    return count;
+}
+
+/* Compares `lost` again, because the old cluster may commit a write after the timeline. Quorate's
+ * own writes are no loss. */
+static void check_lost_again(struct journal *journal, size_t step)
+{
+    const struct compare *lost = &journal->s->steps[step].expect.lost;
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        if (step_enters(journal, step, i) &&
+            is_exceeded_for_good(lost,
+                                 (int64_t)epoch_lost(journal, i) - own_late_writes(journal, i))) {
+            fail(journal, i, lost->at, expected_losses(journal, lost));
+        }
+    }
+}
+
+/* A new cluster may begin, or begin to serve, after the timeline. */
 static void check_late_epochs(struct journal *journal)
 {
     if (journal->runbook->backups->snapshots.count > 0 ||
         rule_has_failed(journal, RULE_EPOCH_LOST)) {
         return;
+    }
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (has_lost(&journal->s->steps[i])) {
+            check_lost_again(journal, i);
+        }
     }
     for (size_t i = 1; i < journal->epochs.count; i++) {
         const struct epoch *epoch = &journal->epochs.items[i];
@@ -287,7 +338,7 @@ void check_split_brain(const struct facts *facts)
                         "split brain: from %s on, the cluster that %s began served at the same "
                         "time as an earlier one, and neither has the later writes of the other",
                         buf_cstr(&since), journal->members[epoch->member].spec->name);
-        if (is_expected(journal, i)) {
+        if (is_expected(journal, i, allows_loss)) {
             rule_exempted_as(journal, RULE_ONE_CLUSTER, EXEMPTION_SPLIT_EXPECTED, text, 1);
         } else {
             rule_broken(
@@ -297,7 +348,7 @@ void check_split_brain(const struct facts *facts)
                     .members = bit(epoch->member),
                     .origin = origin_of_epoch(journal, (size_t)(epoch - journal->epochs.items)),
                     .details =
-                        "if this is intended, add `expect: {lost: ...}` to that `start` step"});
+                        "if this is intended, give that `start` step `expect: {lost: \">= 0\"}`"});
         }
     }
 }

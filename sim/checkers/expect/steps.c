@@ -167,6 +167,11 @@ static bool has_expected_error(const struct step_record *st, const struct op *op
            (st->errors != NULL && any_contained(&st->expect->errors, st->errors));
 }
 
+int64_t client_slack_ns(const struct journal *journal)
+{
+    return journal_can(journal, HAS_VIRTUAL_TIME) ? 0 : journal->platform.slack_ns;
+}
+
 static bool ctl_is_met(struct journal *journal, const struct step_record *st)
 {
     const struct step_expect *e = st->expect;
@@ -181,9 +186,24 @@ static bool ctl_is_met(struct journal *journal, const struct step_record *st)
            (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0) &&
            all_contained(&e->contains, out) &&
            (!e->took.present ||
-            (took >= e->took.low && took - journal->platform.slack_ns <= e->took.high)) &&
+            (took >= e->took.low && took - client_slack_ns(journal) <= e->took.high)) &&
            (e->outcome == STEP_OUTCOME_NONE || outcomes[e->outcome] == op->outcome ||
             (e->outcome == STEP_OUTCOME_REFUSED && op->partly_refused));
+}
+
+/* True if the step expects that the member fails or exits by itself, and another step has ended it.
+ * An `exit` step may still wait for the end of a shutdown, or for a crash at a sync or a call. */
+static bool is_ended_by_step(const struct journal *journal, size_t index,
+                             const struct member_view *m)
+{
+    const struct step_record *st = &journal->steps[index];
+    const struct compare *exit = &st->expect->exit;
+    if (journal->s->steps[index].action.kind == ACTION_EXIT) {
+        return m->was_killed && !m->running;
+    }
+    const bool expects_any_error = exit->op != COMPARE_EQ && !scenario_compare(exit, 0);
+    return st->was_ended &&
+           (st->expect->fails || expects_any_error || (m->was_killed && exit->op != COMPARE_NONE));
 }
 
 /* Returns true if the result of a `start` or `exit` step meets the step's expectations. To be
@@ -200,7 +220,7 @@ static bool start_is_met(struct journal *journal, size_t index)
     if (!m->ever_started) {
         st->got = "the member was never started";
     }
-    if (e->fails && st->was_ended) {
+    if (is_ended_by_step(journal, index, m)) {
         st->got = "it ran until another step ended it";
     }
     if (*st->got != '\0' && (must_exit || e->ok || !m->running)) {
@@ -223,11 +243,7 @@ static void check_log(struct journal *journal, size_t index)
 {
     const struct step_expect *e = journal->steps[index].expect;
     struct step_record *st = &journal->steps[index];
-    if (e->logs.count == 0 || !rule_applies(journal, RULE_STEP_LOG)) {
-        if (!all_contained(&e->logs, st->output)) {
-            journal_not_done(journal, NOT_DONE_DROPPED, journal->s->steps[index].at.line,
-                             "the expected `log` is missing; on etcd that does not fail the step");
-        }
+    if (e->logs.count == 0) {
         return;
     }
     st->met = all_contained(&e->logs, st->output);
@@ -333,7 +349,7 @@ static bool has_failed_already(const struct journal *journal, size_t index)
     }
     const struct op *op = &journal->ops.items[st->op];
     const bool is_late = took->present && op->return_ns == NEVER_NS &&
-                         journal->end_ns - op->call_ns - journal->platform.slack_ns > took->high;
+                         journal->end_ns - op->call_ns - client_slack_ns(journal) > took->high;
     return is_late || (st->endless && st->expect->stdout_text != NULL &&
                        !slice_starts_with(slice_str(st->expect->stdout_text), st->output));
 }
@@ -355,7 +371,8 @@ void check_leftovers(const struct facts *facts)
             continue;
         }
         /* A command such as `watch` never lets its step fire again. */
-        if (st->checked || (recurs && !st->endless) || journal->s->steps[i].drawn ||
+        const bool is_between_checks = recurs && !st->endless && !has_failed_already(journal, i);
+        if (st->checked || is_between_checks || journal->s->steps[i].drawn ||
             (st->phase == STEP_FINISHED && !journal->s->steps[i].expect.present) ||
             (st->firings == 0 && step_is_optional(&journal->s->steps[i]))) {
             continue;

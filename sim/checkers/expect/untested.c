@@ -3,10 +3,11 @@
 #include "impl.h"
 #include "scenario/optional_step.h"
 
-void note_untested(struct journal *journal, struct position at, const char *text)
+static void fail_unchecked(struct journal *journal, struct position at, const char *text,
+                           const char *advice)
 {
-    rule_exempted_as(journal, RULE_EXPECT_TESTED, EXEMPTION_PARTLY_TESTED,
-                     text_printf(journal->mem, "line %d: %s", at.line, text), 1);
+    rule_broken(journal, RULE_EXPECT_TESTED,
+                (struct breach){.at = at, .text = text, .why = failure_wrapped(journal, advice)});
 }
 
 static void fail_untested(struct journal *journal, struct position at, const char *text)
@@ -40,10 +41,49 @@ static void check_command(struct journal *journal, const struct step *step,
             fail_untested(journal, step->at,
                           "the command printed nothing because it failed; if that is right, expect "
                           "its `error` or `exit` too");
-        } else if (e->took.present && e->took.low == 0) {
-            note_untested(journal, step->at,
-                          "the command finished within `took`, but only because it failed");
+        } else if (e->took.present && e->took.high != INT64_MAX) {
+            fail_untested(journal, step->at,
+                          "the command finished within `took`, but only because it failed; if that "
+                          "is right, expect its `error` or `exit` too");
         }
+    }
+}
+
+/* The end of the timeline may cut a recurring command off, but that must not hide one that hangs.
+ */
+static void check_last_firing(struct journal *journal, const struct step *step,
+                              const struct step_record *st)
+{
+    const bool is_pending = st->phase == STEP_FIRED && !st->checked && st->checks > 0;
+    if (is_pending && !step_expects_failure(step) &&
+        st->fired_ns + journal->oracle.timeouts.election_ns < journal->end_ns) {
+        const char *text = text_printf(
+            journal->mem,
+            "the command from %ss was not checked: it still ran when the timeline ended",
+            failure_time(journal, st->fired_ns));
+        fail_unchecked(journal, step->at, text, "raise `until`, so that the command can finish");
+    }
+}
+
+static size_t firings_of(const struct journal *journal, const struct point *point)
+{
+    return point->kind != POINT_ABSOLUTE ? journal->steps[point->step].firings : 0;
+}
+
+static void check_interval(struct journal *journal, const struct interval_expect *e)
+{
+    if (journal_point_ns(journal, &e->to) > journal->end_ns + MS_NS) {
+        fail_unchecked(
+            journal, e->at,
+            text_printf(journal->mem, "the interval %s ends after the timeline", e->text),
+            "raise `until`, or shorten the interval");
+    } else if (firings_of(journal, &e->from) > 1 || firings_of(journal, &e->to) > 1) {
+        fail_unchecked(
+            journal, e->at,
+            text_printf(journal->mem,
+                        "the interval %s was checked only for the last firing of its step",
+                        e->text),
+            "repeat the step with `times` or `repeat`, which check the interval in each round");
     }
 }
 
@@ -75,7 +115,7 @@ static void check_recurring(struct journal *journal, const struct step *step,
     if (step->expect.present && st->checks == 0) {
         fail_untested(journal, step->at, why);
     } else if (st->firings == 0 && step->action.kind != ACTION_WAIT) {
-        note_untested(journal, step->at, why);
+        journal_add_caveat_at(journal, CAVEAT_UNTESTED, step->at.line, why);
     }
 }
 
@@ -83,7 +123,8 @@ static bool is_empty(const struct end_expect *e)
 {
     return e->leader == END_LEADER_UNASKED && e->voters.op == COMPARE_NONE &&
            e->quorum.op == COMPARE_NONE && e->ops_ok.op == COMPARE_NONE &&
-           e->oracle_may.op == COMPARE_NONE && e->role_count + e->key_count + e->figures.count == 0;
+           e->lost.op == COMPARE_NONE && e->oracle_may.op == COMPARE_NONE &&
+           e->role_count + e->key_count + e->figures.count == 0;
 }
 
 static void check_skipped(struct journal *journal)
@@ -119,23 +160,23 @@ void check_untested(const struct facts *facts)
         }
         if (step->action.kind == ACTION_CTL && step->expect.present) {
             check_command(journal, step, &journal->steps[i]);
+            check_last_firing(journal, step, &journal->steps[i]);
         }
     }
     for (size_t i = 0; i < s->interval_count && !is_cut; i++) {
-        if (journal_point_ns(journal, &s->intervals[i].to) > journal->end_ns + MS_NS) {
-            note_untested(journal, s->intervals[i].at, "the interval ends after the timeline");
-        }
+        check_interval(journal, &s->intervals[i]);
     }
     for (size_t i = 0; i < s->end_count; i++) {
         if (is_empty(&s->ends[i])) {
-            note_untested(journal, s->ends[i].at, "nothing is expected here");
+            fail_untested(journal, s->ends[i].at, "nothing is expected here");
         }
     }
     if (s->unused_expectation.line != 0) {
         fail_untested(journal, s->unused_expectation, "its `if` is true in no case of `vary`");
     }
     if (s->unused_step.line != 0) {
-        note_untested(journal, s->unused_step, "this `if` is true in no case of `vary`");
+        fail_unchecked(journal, s->unused_step, "this `if` is true in no case of `vary`",
+                       "correct the condition, or remove the step");
     }
     if (!rule_has_failed(journal, RULE_EXPECT_TESTED) && s->expect_count > 0) {
         rule_held(journal, RULE_EXPECT_TESTED);

@@ -245,15 +245,8 @@ static void divide_at_responses(struct finding *f)
 
 /* The result ------------------------------------------------------------------------------------*/
 
-enum search {
-    SEARCH_PROOFS,
-    SEARCH_KNOWN_CAUSES, /* all but DOWNTIME_FAULT */
-    SEARCH_ALL
-};
-
-static struct finding find(const struct downtime_query *q, enum search search)
+static struct finding find(const struct downtime_query *q, bool needs_proof)
 {
-    const bool needs_proof = search == SEARCH_PROOFS;
     const struct journal *journal = q->journal;
     struct finding f = {.q = q,
                         .journal = journal,
@@ -267,7 +260,7 @@ static struct finding find(const struct downtime_query *q, enum search search)
     if (!needs_proof && q->service != SERVICE_SERIALIZABLE) {
         find_alarms(&f);
     }
-    if (search == SEARCH_ALL) {
+    if (!needs_proof) {
         const struct endpoints endpoints = endpoints_of(q);
         f.of_cause[DOWNTIME_FAULT] = unproven_service(q, &endpoints);
     }
@@ -323,7 +316,7 @@ static enum downtime_cause main_cause(const struct finding *f, const struct down
 
 static struct downtime longest(const struct downtime_query *q, bool needs_proof, bool to_its_end)
 {
-    struct finding f = find(q, needs_proof ? SEARCH_PROOFS : SEARCH_ALL);
+    struct finding f = find(q, needs_proof);
     struct downtime found = {0};
     ARRAY_EACH (period, f.joined) {
         struct downtime d = clipped(&f, period);
@@ -368,7 +361,7 @@ struct downtime downtime_untried(struct downtime_query q, int64_t *share)
     if (q.service == SERVICE_COUNT) {
         return found; /* its requests wait on purpose */
     }
-    struct finding f = find(&q, SEARCH_KNOWN_CAUSES);
+    struct finding f = find(&q, false);
     ARRAY_EACH (period, f.joined) {
         const struct downtime d = clipped(&f, period);
         if (query_is_untried(&any, d.from_ns, d.from_ns + d.ns)) {
@@ -383,6 +376,23 @@ struct downtime downtime_untried(struct downtime_query q, int64_t *share)
     }
     finding_fini(&f);
     return found;
+}
+
+struct uptime uptime_untried(const struct downtime_query *q)
+{
+    const struct journal *journal = q->journal;
+    const struct oracle_track *track = q->service == SERVICE_SERIALIZABLE
+                                           ? &journal->oracle.serializable
+                                           : &journal->oracle.predicted;
+    for (size_t i = 0; i < track->count; i++) {
+        const struct oracle_span *span = &track->spans[i];
+        const struct uptime up = {MAX(span->from_ns, MAX(q->from_ns, journal->zero_ns)),
+                                  MIN(span->to_ns, MIN(q->to_ns, journal->end_ns))};
+        if (span->state == ORACLE_MUST && query_is_untried(q, up.from_ns, up.to_ns)) {
+            return up;
+        }
+    }
+    return (struct uptime){0};
 }
 
 void downtime_write(const struct journal *journal, const struct downtime *d, const char *requests,

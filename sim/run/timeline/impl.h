@@ -218,7 +218,8 @@ void restart_look(struct timeline *t, size_t index);
 /* Replaces the step's placeholders for results of other steps in the texts. Returns false, with the
  * reason in the step's record, if a value is not known. */
 bool results_fill(struct timeline *t, size_t index, const char **texts, size_t count);
-/* Gives the step's record its expectations with the present values of their placeholders. */
+/* Gives the step's record its expectations for this server, with the present values of their
+ * placeholders. */
 void expect_fill(struct timeline *t, size_t index);
 
 /* sites.c */

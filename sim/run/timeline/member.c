@@ -26,7 +26,7 @@ static bool log_is_read(const struct timeline *t, const struct member *m,
         read = step->expect.logs.count > 0 && step->action.who.items[0].member == m->index &&
                (step->action.kind == ACTION_EXIT || &step->action == action);
     }
-    return read && (rule_at(RULE_STEP_LOG)->needs & t->journal->system->lacks) == 0;
+    return read;
 }
 
 static void add_flag(struct timeline *t, struct flag_list *flags, const char *name,
@@ -113,7 +113,8 @@ bool timeline_start_member(struct timeline *t, struct member *m, const struct ac
     if (action == NULL && m->view->kept_down) {
         return false;
     }
-    if (log_is_read(t, m, action) && member_flag(m->spec, &t->s->flags, "log-level") == NULL) {
+    if (!t->journal->system->has_etcd_log && log_is_read(t, m, action) &&
+        member_flag(m->spec, &t->s->flags, "log-level") == NULL) {
         add_flag(t, &flags, "log-level", "debug");
     }
     if (action != NULL && action->peer_url != NULL) {
@@ -259,6 +260,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
     }
     m->view->exit_code = m->node->exit_code;
     m->view->exit_reason = m->node->exit_reason;
+    m->view->was_killed = m->view->stopping && m->node->state == TASK_KILLED;
     if (t->journal->system->has_unknown_errors) {
         note_unknown_error(t->journal, m);
     } else {

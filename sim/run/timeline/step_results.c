@@ -99,11 +99,14 @@ static void fill_list(struct timeline *t, size_t index, struct text_list *list)
 
 void expect_fill(struct timeline *t, size_t index)
 {
-    if (!t->s->steps[index].expect.has_placeholders) {
+    const struct step_expect *written = &t->s->steps[index].expect;
+    const bool takes_etcd_logs = written->etcd_logs.count > 0 && t->journal->system->has_etcd_log;
+    if (!written->has_placeholders && !takes_etcd_logs) {
         return;
     }
     struct step_expect *e = mem_alloc(t->mem, sizeof(*e));
-    *e = t->s->steps[index].expect;
+    *e = *written;
+    e->logs = takes_etcd_logs ? written->etcd_logs : written->logs;
     e->stdout_text = e->stdout_text != NULL ? filled(t, index, e->stdout_text) : NULL;
     fill_list(t, index, &e->errors);
     fill_list(t, index, &e->contains);

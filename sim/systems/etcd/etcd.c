@@ -20,7 +20,6 @@ static void before_checks(const struct facts *facts)
 const struct system etcd_system = {
     .name = "etcd",
     .ctl = "etcdctl",
-    .lacks = NEEDS_QUORATED,
     .tools = &etcd_tools,
 
     .has_revisions = true,
@@ -51,6 +50,7 @@ const struct system etcd_system = {
     .needs_long_retention = true,
     .needs_zeroed_tears = true,
     .hides_corruption = true,
+    .has_etcd_log = true,
     .logs_slowness = true,
     .has_go_collector = true,
     .wal_segment_bytes = 64000000,

@@ -429,10 +429,29 @@ class Faults(Case):
             text.write("\nnemesis: {membership: {mean-every: 100ms, kinds: [other-url]}}\nuntil: 1s\n")
         self.assertIn("other-url: this platform does not support", self.quorate("run", file, *ON))
 
-    def test_a_missing_text_in_the_log_is_reported(self):
-        for text, missing in ("zzzzz", True), ("starting an etcd server", False):
+    def test_a_missing_text_in_the_log_fails_the_step(self):
+        texts = {"zzzzz": 7, "starting an etcd server": 0,
+                 "{etcd: zzzzz, quorated: starting an etcd server}": 7, "{etcd: starting an etcd server, quorated: zzzzz}": 0}
+        for text, code in texts.items():
             file = self.scenario("crash: n1", f"start: n1, expect: {{log: {text}, within: 1s}}")
-            self.assertEqual("the expected `log` is missing" in self.quorate("run", file, *ON), missing)
+            self.quorate("run", file, *ON, code=code)
+        self.assertIn('a log with "zzzzz"', self.quorate("run", file, code=7))
+        file = self.scenario("crash: n1", "start: n1, expect: {log: {etcd: zzzzz}}")
+        self.assertIn("needs texts for both", self.quorate("run", file, *ON, code=2))
+
+    def test_time_limits_of_requests_are_not_extended(self):
+        delays = "link: n1 <-> n2, delay: 30ms", "link: n1 <-> n3, delay: 30ms"
+        for limit, code in ("40ms", 7), ("90ms", 0):
+            put = f"ctl: put a 1, via: n1, expect: {{took: '<= {limit}'}}"
+            self.quorate("run", self.scenario(*delays, put, members=THREE, head="leader: n1"), *ON, code=code)
+        for limit, code in ("40ms", 7), ("200ms", 0):
+            head = f"leader: n1\nprobe: {{put: 100ms}}\nuntil: 2s\nexpect: [{{during: 1s .. 2s, writes: {{must: {limit}}}}}]"
+            self.quorate("run", self.scenario(*delays, members=THREE, head=head), *ON, code=code)
+
+    def test_the_share_without_a_prediction_is_checked(self):
+        for limit, code in (">= 90%", 7), ("<= 90%", 0):
+            head = f"until: 2s\nexpect: [{{at: end, oracle-may: '{limit}'}}]"
+            self.quorate("run", self.scenario("ctl: put a 1", head=head), *ON, code=code)
 
     def test_a_learner_joins_after_a_removal(self):
         file = self.scenario('ctl: "member remove ${n3.id}", via: n1, expect: ok',

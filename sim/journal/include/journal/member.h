@@ -41,6 +41,7 @@ struct member_view {
     bool forced;      /* true if its process was started with --force-new-cluster */
     bool ever_started;
     bool ever_booted; /* true if a process of the member has read its log and reported its boot */
+    bool was_killed;  /* its last process was ended by a crash or a power failure at once */
     bool stopping;    /* true if the process was told to end, so that its end is no failure */
     bool published;   /* true if the process serves clients */
     /* the process has not applied all entries that it knew as committed when it started */

@@ -29,7 +29,6 @@
     X(SIMULATED_TIME, "simulated-time", "time is simulated", "time is real")                    \
     X(BUILT_IN, "built-in-server", "the server is quorated, built into the simulator",          \
       "the server is an unmodified binary")                                                     \
-    X(QUORATED, "quorated", "the server is quorated", "the server is etcd")                     \
     X(ONE_EPOCH, "one-epoch",                                                                   \
       "the run has one cluster epoch: no cluster is forced, restored or bootstrapped again",    \
       "a further cluster was bootstrapped, forced or restored")                                 \

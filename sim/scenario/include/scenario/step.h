@@ -58,6 +58,7 @@ struct step_expect {
     enum step_outcome outcome;
     /* start, exit: texts that the member's stderr has to contain, all of them */
     struct text_list logs;
+    struct text_list etcd_logs; /* if there are any, they replace `logs` on etcd */
     /* start, exit: time within which the expectations must be met; 0: the default of a start */
     int64_t within_ns;
     /* start: how many writes may be missing in the cluster epoch that the member begins. Checked at

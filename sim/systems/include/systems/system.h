@@ -76,6 +76,7 @@ struct system {
     bool has_unknown_errors;    /* the messages with which a member exits are not known */
     bool hides_corruption;      /* corrupt data can make it exit with any message */
     bool has_go_collector;      /* GOGC sets how often it collects garbage */
+    bool has_etcd_log;          /* its log has etcd's messages, and is read at the usual level */
     bool logs_slowness;         /* its log has warnings that count as metrics */
     uint64_t wal_segment_bytes; /* the size of a WAL file, if no flag changes it */
     /* A part of the paths of its data files, if members also write others; NULL: they do not. */

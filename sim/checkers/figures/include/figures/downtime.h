@@ -38,10 +38,20 @@ struct downtime downtime_proven(const struct downtime_query *q);
 /* Returns the longest time within the interval in which none may have been possible. With
  * `to_its_end`, one that outlasts the timeline counts whole. */
 struct downtime downtime_possible(const struct downtime_query *q, bool to_its_end);
-/* Returns the longest of the possible times in which the group sent nothing for more than a second,
- * without those of DOWNTIME_FAULT. Sets *share to the part of the interval outside of all those, in
+/* Returns the longest of the possible times in which the group sent nothing for more than a second.
+ * Sets *share to the part of the interval outside of all those, in
  * millionths. The service is the one that the group's requests need. */
 struct downtime downtime_untried(struct downtime_query q, int64_t *share);
+
+struct uptime {
+    int64_t from_ns;
+    int64_t to_ns; /* equal to from_ns if there is none */
+};
+
+/* Returns the first time within the interval in which the oracle demanded the service, and no
+ * request was sent for more than a second. */
+struct uptime uptime_untried(const struct downtime_query *q);
+
 /* Appends a clause such as "writes were impossible for 15.5s from 2.000s (no quorum)". */
 void downtime_write(const struct journal *journal, const struct downtime *d, const char *requests,
                     struct buf *out);

@@ -91,7 +91,8 @@ static void test_must_counts_requests_that_fail_after_a_short_interval(void **st
     THREE "probe: {put: 100ms}\nuntil: 12s\nexpect: [{during: 0s .. 4s, writes: must}]\n" \
           "timeline: [{at: 1s, crash: [n1, n2]}" more "]\n"
     assert_ends(SHORT(""), VERDICT_UNMET, "writes must be served during 0s .. 4s");
-    assert_ends(SHORT(", {at: 4s, crash: n3}"), VERDICT_PASS, "of the interval were not served");
+    assert_ends(SHORT(", {at: 4s, crash: n3}"), VERDICT_UNDECIDED,
+                "of the interval were not served");
     assert_no_caveat(
         THREE "probe: {put: 1ms}\nuntil: 300ms\nexpect: [{during: 0s .. cut, writes: must}]\n"
               "timeline: [{at: 100ms, crash: all, as: cut}]\n");
@@ -103,11 +104,12 @@ static void test_empty_output_of_a_command_without_an_answer_shows_nothing(void 
     assert_ends(NO_QUORUM "  - {ctl: get b, expect: {stdout: ''}}\n", VERDICT_UNDECIDED,
                 "printed nothing because it failed");
     BROKEN(RULE_EXPECT_TESTED);
-    BEYOND(EXEMPTION_PARTLY_TESTED);
     assert_no_caveat(NO_QUORUM "  - {ctl: get b, expect: {stdout: '', exit: 1}}\n");
-    assert_ends(NO_QUORUM "  - {ctl: get b, expect: {took: '<= 6s'}}\n", VERDICT_PASS,
+    assert_ends(NO_QUORUM "  - {ctl: get b, expect: {took: '<= 6s'}}\n", VERDICT_UNDECIDED,
                 "the command finished within `took`, but only because it failed");
-    EXEMPTED(EXEMPTION_PARTLY_TESTED);
+    assert_ends(NO_QUORUM "  - {ctl: get b, expect: {took: 1s..6s}}\n", VERDICT_UNDECIDED,
+                "only because it failed");
+    assert_no_caveat(NO_QUORUM "  - {ctl: get b, expect: {took: '<= 6s', exit: 1}}\n");
 #define WATCH                                                                                     \
     THREE "until: 2s\ntimeline:\n  - {at: 0s, ctl: put a 1}\n  - {at: 1s, pause: n3}\n  - {ctl: " \
           "watch b, expect: {stdout: ''}, via: "
@@ -138,7 +140,7 @@ static void test_condition_that_is_true_in_no_case_is_named(void **state)
 #define CASES THREE "probe: {put: 1s}\nuntil: 2s\nvary: {mode: {a: {on: true}, b: {on: false}}}\n"
     assert_ends(CASES "expect: [{at: end, if: on == yes, voters: 3}]\n", VERDICT_UNDECIDED,
                 "its `if` is true in no case");
-    assert_ends(CASES "timeline: [{at: 1s, if: on == no, crash: n1}]\n", VERDICT_PASS,
+    assert_ends(CASES "timeline: [{at: 1s, if: on == no, crash: n1}]\n", VERDICT_UNDECIDED,
                 "this `if` is true in no case");
     assert_no_caveat(CASES "expect: [{at: end, if: on == false, voters: 3}]\n");
 }
@@ -146,10 +148,11 @@ static void test_condition_that_is_true_in_no_case_is_named(void **state)
 static void test_empty_expectation_and_interval_after_the_end_are_named(void **state)
 {
     (void)state;
-    assert_ends(CALM "  - {at: 0s}\nexpect: [{at: end, roles: {}}]\n", VERDICT_PASS,
+    assert_ends(CALM "  - {at: 0s}\nexpect: [{at: end, roles: {}}]\n", VERDICT_UNDECIDED,
                 "nothing is expected here");
+    assert_no_caveat(CALM "  - {at: 0s}\nexpect: [{at: end, lost: 0}]\n");
     assert_ends(CALM "  - {at: 1s, as: a}\nexpect: [{during: a .. a + 9s, elections: 0}]\n",
-                VERDICT_PASS, "the interval ends after the timeline");
+                VERDICT_UNDECIDED, "the interval a .. a + 9s ends after the timeline");
     assert_ends(THREE "timeline: [{at: 0s, crash: all}, {ctl: put a 1, expect: {}}]\n",
                 VERDICT_UNDECIDED, "none of 1 requests was acknowledged");
 }

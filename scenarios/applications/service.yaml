@@ -20,7 +20,7 @@ apps:
     # never: ["^STALE", "Traceback"]    # such a line fails the run
     # finally: "^in sync"               # each instance has to print this after the faults
     # recovery-check: false             # if it may stop calling, or give up its watches, after a fault
-    # leads: "^leading"                 # with several instances, and `most-leaders` below
+    # leads: "^leading"                 # with several instances, of which only one may lead
     # yields: "^following"
     # restart: 1s                       # if it may exit with an error and be started again
 
@@ -54,4 +54,4 @@ until: 120s
 
 expect:
   - {during: 100s .. end, longest-unserved: "<= 15s"}
-  # - {at: end, most-leaders: "<= 1"}
+  # - {at: end, most-leaders: "<= 1"}    # also requires a takeover by another instance

@@ -64,8 +64,13 @@ bool app_limits_leaderless_time(const struct scenario *s, const struct app_spec 
     return limits(s, app, FIGURE_WITHOUT_HOLDER) || limits(s, app, FIGURE_HOLDER_GAP);
 }
 
+bool app_limits_leader_count(const struct scenario *s, const struct app_spec *app)
+{
+    return limits(s, app, FIGURE_MOST_LEADERS) || limits(s, app, FIGURE_SEVERAL_LEADERS);
+}
+
 bool app_has_leader_expectation(const struct scenario *s, const struct app_spec *app)
 {
-    return limits(s, app, FIGURE_MOST_LEADERS) || limits(s, app, FIGURE_SEVERAL_LEADERS) ||
-           limits(s, app, FIGURE_LEADER_CHANGES) || app_limits_leaderless_time(s, app);
+    return app_limits_leader_count(s, app) || limits(s, app, FIGURE_LEADER_CHANGES) ||
+           app_limits_leaderless_time(s, app);
 }

@@ -1,16 +1,18 @@
-/* Requires evidence that the leaders of an application were elected, and have met the faults.
+/* Requires that an application has one leader at a time, and evidence that its leaders were elected
+ * and have met the faults.
  *
  * The faults have not tested an election (`run/no-fault-met`) if the instances reported a leader
  * although they neither wrote a key nor talked to each other. Nor have they if there hardly ever
  * was a leader: for less than 5% of the timeline, never when a fault began, and no later leader
  * wrote a key or led for 100 ms.
  *
- * The checks of leaders apply only to a run that has faults and an expectation about those leaders.
- * If that expectation limits the time without a leader, it replaces two of them: that leaders last
- * for more than a moment, and that there is a leader at the end. If the cluster itself is stalled,
- * a missing takeover is reported as `application/decided`. */
+ * The checks of evidence apply only to a run that has faults and an expectation about those
+ * leaders. If that expectation limits the time without a leader, it replaces two of them: that
+ * leaders last for more than a moment, and that there is a leader at the end. If the cluster itself
+ * is stalled, a missing takeover is reported as `application/decided`. */
 #include "base/duration.h"
 #include "base/text.h"
+#include "figures/figures.h"
 #include "impl.h"
 
 #define BRIEF_SHARE   20 /* leaders that lead for less than one in so many seconds are brief */
@@ -123,5 +125,47 @@ void check_application_leaders(struct journal *journal, const struct app_spec *a
     }
     if (!app_limits_leaderless_time(journal->s, app)) {
         check_exposure(journal, app);
+    }
+}
+
+static void fail_several_leaders(struct journal *journal, const struct app_spec *app,
+                                 const struct figure *f)
+{
+    struct buf why = {.mem = journal->mem};
+    figures_explain_leaders(journal, f, journal->zero_ns, journal->end_ns, &why);
+    const char *text = text_printf(journal->mem,
+                                   "%lld instances of %s led at the same time\n"
+                                   "if that is allowed, expect `most-leaders` or "
+                                   "`time-with-several-leaders` with your limit",
+                                   (long long)f->value, app->name);
+    rule_broken(journal, RULE_APPLICATION_LEADERS,
+                (struct breach){
+                    .text = text,
+                    .why = buf_cstr(&why),
+                    .place = app->name,
+                    .origin = figures_origin(journal, f, true, journal->zero_ns, journal->end_ns)});
+}
+
+static bool needs_single_leader(const struct scenario *s, const struct app_spec *app)
+{
+    return app->count > 1 && app->patterns[SIGN_LEADS] != NULL && !app_limits_leader_count(s, app);
+}
+
+void check_single_leaders(struct journal *journal)
+{
+    const struct scenario *s = journal->s;
+    for (size_t group = 0; group < scenario_group_count(s); group++) {
+        const struct app_spec *app = scenario_group_app(s, group);
+        if (app == NULL || !needs_single_leader(s, app)) {
+            continue;
+        }
+        struct figures figures = figures_of_run(journal);
+        const struct figure *most = figures_find(&figures, FIGURE_MOST_LEADERS, group);
+        if (most != NULL && most->value > 1) {
+            fail_several_leaders(journal, app, most);
+        } else if (most != NULL && most->value == 1) {
+            rule_held(journal, RULE_APPLICATION_LEADERS);
+        }
+        figures_fini(&figures);
     }
 }

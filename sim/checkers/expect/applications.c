@@ -1,4 +1,4 @@
-/* Finds applications that a run has not put to the test. */
+/* Finds applications that a run has not put to the test, or that have lost a thread. */
 #include "base/text.h"
 #include "impl.h"
 
@@ -42,12 +42,43 @@ static void note_partly_tested(struct journal *journal, const char *text)
     rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY, text, 1);
 }
 
-static void note_dead_thread(struct journal *journal, const struct instance_view *v)
+static void check_threads(struct journal *journal, const char *app, const struct instance_view *v)
 {
-    if (v->thread_exception != NULL) {
-        note_partly_tested(journal, text_printf(journal->mem,
-                                                "a thread of %s died of an uncaught exception: %s",
-                                                v->name, v->thread_exception));
+    if (v->thread_exception == NULL) {
+        if (v->exited_after_thread) {
+            rule_exempted(journal, RULE_APPLICATION_THREAD, EXEMPTION_EXIT_AFTER_THREAD);
+        } else if (v->closed_watcher) {
+            rule_exempted(journal, RULE_APPLICATION_THREAD, EXEMPTION_CLOSED_CLIENT);
+        } else if (v->ever_started) {
+            rule_held(journal, RULE_APPLICATION_THREAD);
+        }
+        return;
+    }
+    const char *place = text_printf(journal->mem, "%s/%s", app, v->thread_type);
+    if (journal_has_failure(journal, rule_at(RULE_APPLICATION_THREAD), place)) {
+        return;
+    }
+    const char *text = text_printf(journal->mem, "a thread of %s died of an uncaught exception: %s",
+                                   v->name, v->thread_exception);
+    rule_broken(journal, RULE_APPLICATION_THREAD,
+                (struct breach){.text = text,
+                                .why = "the program went on without that thread; catch the "
+                                       "exception, or exit with an error",
+                                .place = place,
+                                .instance = v->name,
+                                .origin = {.from_ns = v->thread_died_ns,
+                                           .to_ns = v->thread_died_ns,
+                                           .why = "lost a thread"}});
+}
+
+static void note_never_ready(struct journal *journal, const struct instance_view *v)
+{
+    const char *text = text_printf(journal->mem, "%s was never %s", v->name,
+                                   v->ever_started ? "ready" : "started");
+    if (v->ever_started && !faults_are_drawn(journal)) {
+        journal_add_caveat(journal, CAVEAT_NEVER_READY, text, 1);
+    } else {
+        note_partly_tested(journal, text);
     }
 }
 
@@ -149,10 +180,8 @@ static void check_app(struct journal *journal, const struct app_spec *app)
                 journal, text_printf(journal->mem, "a background process of %s exited with code %d",
                                      v->name, v->background_error));
         }
-        note_dead_thread(journal, v);
         if (!v->ever_ready) {
-            note_partly_tested(journal, text_printf(journal->mem, "%s was never %s", v->name,
-                                                    v->ever_started ? "ready" : "started"));
+            note_never_ready(journal, v);
         }
     }
     check_use(journal, app->name, &all);
@@ -166,18 +195,19 @@ void check_applications(const struct facts *facts)
         check_app(journal, &s->apps[i]);
     }
     for (size_t i = 0; i < journal->instance_count; i++) {
-        if (journal->instances[i].kept_response) {
-            note_partly_tested(
-                journal,
-                text_printf(
-                    journal->mem,
-                    "%s asked for `lose-response`, but no Put or Txn of it succeeded afterwards",
-                    journal->instances[i].name));
+        const struct instance_view *v = &journal->instances[i];
+        check_threads(journal, i < s->instance_count ? s->apps[s->instances[i].app].name : "app",
+                      v);
+        if (v->kept_response) {
+            const char *text = text_printf(
+                journal->mem,
+                "%s asked for `lose-response`, but no Put or Txn of it succeeded afterwards",
+                v->name);
+            journal_add_caveat(journal, CAVEAT_KEPT_RESPONSE, text, 1);
         }
     }
     if (journal->instance_count > s->instance_count) {
         const struct together all = together_of(&journal->instances[s->instance_count], 1);
-        note_dead_thread(journal, &journal->instances[s->instance_count]);
         if (journal->instances[s->instance_count].left_child) {
             note_partly_tested(journal,
                                "the application exited without waiting for a child process");

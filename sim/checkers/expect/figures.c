@@ -428,4 +428,5 @@ void check_expected_figures(const struct facts *facts)
 void check_expected_leaders(const struct facts *facts)
 {
     check_lists(facts->journal, true);
+    check_single_leaders(facts->journal);
 }

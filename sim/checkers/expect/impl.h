@@ -81,6 +81,8 @@ void check_load_groups(struct journal *journal);
 void check_application_holdings(struct journal *journal);
 
 /* app_leaders.c */
+/* Fails the run if two instances have led at once, and no expectation is about that. */
+void check_single_leaders(struct journal *journal);
 void check_application_leaders(struct journal *journal, const struct app_spec *app);
 
 /* app_evidence.c */

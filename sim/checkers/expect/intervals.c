@@ -84,7 +84,8 @@ static bool is_harmless_command(const struct journal *journal, size_t index, int
     if (journal->s->steps[index].action.kind != ACTION_CTL) {
         return false;
     }
-    const bool uses_keys = st->op != SIZE_MAX && journal->ops.items[st->op].service < SERVICE_MEMBERS;
+    const bool uses_keys =
+        st->op != SIZE_MAX && journal->ops.items[st->op].service < SERVICE_MEMBERS;
     return uses_keys || st->fired_ns < to_ns;
 }
 

@@ -92,12 +92,38 @@ static void read_dead_thread(struct app_process *process, struct slice line)
     struct app_causes *causes = &process->causes;
     bool is_heading = slice_starts_with(line, "Exception in thread ") &&
                       !slice_starts_with(line, "Exception in thread \"main\"");
-    bool is_exception = is_heading ? exception_type(line).len > 0
-                                   : causes->in_thread_traceback && !slice_starts_with(line, " ") &&
-                                         !slice_starts_with(line, "Traceback ");
+    /* A line that ends with a colon begins a traceback, or is the rest of an interrupted heading.
+     */
+    const bool ends_traceback =
+        causes->in_thread_traceback && !slice_starts_with(line, " ") && !slice_ends_with(line, ":");
+    bool is_exception = is_heading ? exception_type(line).len > 0 : ends_traceback;
     causes->in_thread_traceback = (causes->in_thread_traceback || is_heading) && !is_exception;
-    if (is_exception && !process->muted && process->view->thread_exception == NULL) {
-        process->view->thread_exception = app_shown(process->timeline, line);
+    struct instance_view *view = process->view;
+    const struct instance *instance = app_process_instance(process);
+    const bool is_stopping = process->muted || (instance != NULL && instance->doomed);
+    if (is_heading) {
+        causes->is_watcher_thread = slice_starts_with(line, "Exception in thread etcd3_watch_");
+    }
+    if (is_exception && causes->is_watcher_thread &&
+        slice_starts_with(line, "ValueError: Cannot invoke RPC")) {
+        view->closed_watcher = true;
+    } else if (is_exception && !is_stopping && view->thread_exception == NULL) {
+        struct slice rest = line;
+        const struct slice type = exception_type(line);
+        view->thread_exception = app_shown(process->timeline, line);
+        view->thread_type = shared_words(process, type.len > 0 ? type : slice_cut(&rest, ':'));
+        view->thread_died_ns = journal_now(process->timeline->journal);
+        view->thread_start = view->starts;
+    }
+}
+
+void app_causes_note_exit(struct app_process *process)
+{
+    struct instance_view *view = process->view;
+    if (view->thread_exception != NULL && view->thread_start == view->starts &&
+        app_process_code(process) != 0) {
+        view->thread_exception = NULL;
+        view->exited_after_thread = true;
     }
 }
 

@@ -2,7 +2,8 @@
  * script has started in the background.
  *
  * In a background process, an uncaught Python exception or a missing binary also fails the run.
- * Other errors cause a warning. */
+ * Other errors cause a warning. The command after `--` may be a test suite that crashes its
+ * children on purpose, so a child of it that dies by a signal only causes a warning, too. */
 #include "base/duration.h"
 #include "base/text.h"
 #include "impl.h"
@@ -11,9 +12,7 @@
 
 #define EXIT_WAIT_NS (20 * MS_NS) /* for a script that exits with the code of its child */
 
-/* Returns NULL for the command after `--`. It may be a test suite that crashes its children on
- * purpose, so only its own exit code counts. A child that dies by a signal causes a warning. */
-static struct instance *instance_of(struct app_process *process)
+struct instance *app_process_instance(struct app_process *process)
 {
     return process != process->timeline->application
                ? container_of(process, struct instance, process)
@@ -73,7 +72,7 @@ static bool is_crash(struct app_process *process, const struct task_report *repo
 void app_crashes_note(struct app_process *process, const struct task_report *report)
 {
     struct journal *journal = process->timeline->journal;
-    const struct instance *instance = instance_of(process);
+    const struct instance *instance = app_process_instance(process);
     int code = report->kind == REPORT_CRASH ? SIGNALED + report->number : report->number;
     /* The code of a child that has died is minus its signal. */
     if (instance == NULL && code < 0) {

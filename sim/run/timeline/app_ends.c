@@ -275,6 +275,7 @@ bool instance_check_end(struct instance *instance)
     }
     if (!instance->doomed) {
         process->view->ended_ns = journal_now(journal);
+        app_causes_note_exit(process);
         journal_add_row(journal, ROW_PLAIN, instance->spec->name,
                         text_printf(journal->mem, "exits by itself, %s", how));
     }

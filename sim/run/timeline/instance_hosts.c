@@ -150,8 +150,7 @@ static void note_plaintext(struct timeline *t, size_t index)
         journal_add_caveat(t->journal, CAVEAT_PLAINTEXT,
                            text_printf(t->journal->mem,
                                        "%s bypassed TLS: it used a member's plaintext port %u, "
-                                       "which is for the built-in clients; let it use "
-                                       "ETCDCTL_ENDPOINTS",
+                                       "which is for the built-in clients",
                                        task->name, task->plaintext_port),
                            1);
     }

@@ -70,6 +70,7 @@ static void on_ended(struct app_process *process)
     }
     process->view->state = process->view->present_state = INSTANCE_DOWN;
     process->view->ended_ns = journal_now(t->journal);
+    app_causes_note_exit(process);
     app_process_note(process, NULL);
     struct row *row = journal_add_row(
         t->journal, ROW_PLAIN, process->view->name,

@@ -322,8 +322,8 @@ class LostResponses(Case):
             self.assertIn("lose the response to a write", said)
             self.assertIn("3 served, 1 failed, 1 rejected", said)
 
-    def test_a_response_that_is_never_lost_is_a_caveat(self):
-        self.assertIn("asked for `lose-response`", script(self, "ask 200 '' lose-response; quoratectl get a"))
+    def test_a_response_that_is_never_lost_is_no_pass(self):
+        self.assertIn("asked for `lose-response`", script(self, "ask 200 '' lose-response; quoratectl get a", code=6))
 
 
 if __name__ == "__main__":

@@ -320,8 +320,8 @@ class Urls(Case):
         file = self.plain("timeline: [{at: 0s, ctl: 'endpoint status --cluster --endpoints=http://10.0.0.1:1', expect: ok}]", 1)
         self.result(file, "--", "true", code=7)
 
-    def test_an_application_that_uses_the_plaintext_port_is_named(self):
-        run = self.result(self.plain("until: 1s", 1), "--", "curl", "-sf", "http://10.0.0.1:2379/health")
+    def test_an_application_that_uses_the_plaintext_port_is_no_pass(self):
+        run = self.result(self.plain("until: 1s", 1), "--", "curl", "-sf", "http://10.0.0.1:2379/health", code=6)
         self.assertRegex("".join(caveats(run, "plaintext")), "^app bypassed TLS: .* port 2379")
 
     def test_urls_that_a_scenario_spells_out_get_tls_too(self):

@@ -46,10 +46,15 @@ struct instance_view {
     bool wrote_assertions;
     bool may_have_lost_assertions; /* a signal ended it after it had opened their file */
     const char *thread_exception;  /* the first that has ended one of its threads; NULL: none */
-    int background_error;          /* the last error code of a background process; 0: none */
-    int child_signal;   /* of the command after `--`: the last that killed a child; 0: none */
-    bool has_succeeded; /* of the command after `--`: it has exited with 0 */
-    bool left_child;    /* it has exited with 0 while a child process still ran */
+    const char *thread_type;       /* of that exception, as a part of a fingerprint */
+    int64_t thread_died_ns;
+    uint64_t thread_start;    /* the value of `starts` at that time */
+    bool closed_watcher;      /* the watcher thread of python-etcd3 has ended with its client */
+    bool exited_after_thread; /* it has exited with an error after an earlier such exception */
+    int background_error;     /* the last error code of a background process; 0: none */
+    int child_signal;         /* of the command after `--`: the last that killed a child; 0: none */
+    bool has_succeeded;       /* of the command after `--`: it has exited with 0 */
+    bool left_child;          /* it has exited with 0 while a child process still ran */
     /* At the end of the run, in words. */
     const char *process;
     const char *disk;

@@ -93,6 +93,8 @@ size_t scenario_group_count(const struct scenario *s);
 const char *scenario_group_name(const struct scenario *s, size_t group);
 /* Returns the application that the group is; NULL: it is none. */
 const struct app_spec *scenario_group_app(const struct scenario *s, size_t group);
+/* True if `expect` limits how many instances lead at once, or for how long. */
+bool app_limits_leader_count(const struct scenario *s, const struct app_spec *app);
 /* True if `expect` limits any metric of the application's leaders, or the time without one. */
 bool app_has_leader_expectation(const struct scenario *s, const struct app_spec *app);
 bool app_limits_leaderless_time(const struct scenario *s, const struct app_spec *app);

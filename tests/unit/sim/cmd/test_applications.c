@@ -23,9 +23,12 @@ static void test_some_instance_has_to_become_ready(void **state)
     struct rule_tally tally = {0};
     (void)state;
     write_file("t.yaml", HEAD "apps: {job: {instances: 2, ready: '^up 1'}}\n");
+    assert_int_equal(quorate("run t.yaml --app 'job=echo up $QUORATE_INSTANCE; sleep 9'"), 6);
+    assert_says("job.2 was never ready");
+    write_file("t.yaml", HEAD "apps: {job: {instances: 2, running: 1, ready: '^up 1'}}\n");
     assert_int_equal(quorate("run t.yaml --json --app 'job=echo up $QUORATE_INSTANCE; sleep 9'"),
                      0);
-    assert_says("job.2 was never ready");
+    assert_says("job.2 was never started");
     tally.exemptions[EXEMPTION_APPLICATION_PARTLY] =
         strstr(output, "application-partly-tested") != NULL;
     evidence_note(&tally);
@@ -69,6 +72,48 @@ static void test_a_forbidden_line_fails_the_run_whenever_it_comes(void **state)
     assert_job("trap 'printf STALE >&2; exit 0' TERM; sleep 9", 7, "application/never/job/STALE\n");
     assert_job("seq 11000; printf '%9000s\\0Traceback' x", 7, "application/never/job/Traceback\n");
     BROKEN(RULE_APPLICATION_NEVER);
+}
+
+#define DIES                                                                               \
+    "printf 'Exception in thread Thread-1 (beat):\\nTraceback (most recent call last):\\n" \
+    "  File \"w.py\", line 4, in beat\\nKeyError: 7\\n'\n"
+
+static void test_a_thread_that_dies_of_an_exception_fails_the_run(void **state)
+{
+    struct rule_tally tally = {0};
+    (void)state;
+    write_file("t.yaml", ALONE "apps: {job: {exit: any}}\n");
+    write_file("job.sh", DIES "sleep 2; exit 1");
+    assert_int_equal(quorate("run t.yaml --json --app 'job=sh job.sh'"), 0);
+    tally.exemptions[EXEMPTION_EXIT_AFTER_THREAD] = strstr(output, "exit-after-thread") != NULL;
+    evidence_note(&tally);
+    EXEMPTED(EXEMPTION_EXIT_AFTER_THREAD);
+    assert_job(DIES "exit 0", 7, "application/thread/job/KeyError\n");
+    BEYOND(EXEMPTION_EXIT_AFTER_THREAD);
+    assert_job(DIES "sleep 9", 7, "a thread of job.1 died of an uncaught exception: KeyError: 7");
+    BROKEN(RULE_APPLICATION_THREAD);
+    assert_int_equal(quorate("run t.yaml --app 'job=sh job.sh' --known application/thread"), 0);
+    assert_job("echo 'Exception in thread \"t\" java.lang.IllegalStateException: x'; sleep 9", 7,
+               "application/thread/job/");
+
+    write_file("t.yaml", ALONE "apps: {job: }\ntimeline: [{at: 1s, restart: job}]\n");
+    assert_job("stop() {\n" DIES "exit 0; }; trap stop TERM; sleep 9 & wait", 0, "verdict: pass");
+    write_file("t.yaml", HEAD);
+    write_file("suite.sh", "etcdctl put a 1\n" DIES);
+    assert_int_equal(quorate("run t.yaml -- sh suite.sh"), 7);
+    assert_says("application/thread/app/KeyError\n");
+}
+
+static void test_two_leaders_fail_the_run_unless_an_expectation_allows_them(void **state)
+{
+#define TWO ALONE "apps: {job: {instances: 2, leads: ^leading}}\n"
+    (void)state;
+    write_file("t.yaml", TWO);
+    assert_job("[ $QUORATE_INSTANCE = 2 ] || echo leading; sleep 9", 0, "verdict: pass");
+    assert_job("echo leading; sleep 9", 7, "2 instances of job led at the same time");
+    BROKEN(RULE_APPLICATION_LEADERS);
+    write_file("t.yaml", TWO "expect: [{at: end, most-leaders: '<= 2'}]\n");
+    assert_job("echo leading; sleep 9", 0, "verdict: pass");
 }
 
 static void test_each_instance_has_to_print_finally_after_the_faults(void **state)
@@ -134,6 +179,8 @@ int main(void)
         cmocka_unit_test(
             test_a_run_in_which_no_instance_leads_is_undecided_unless_that_is_expected),
         cmocka_unit_test(test_a_forbidden_line_fails_the_run_whenever_it_comes),
+        cmocka_unit_test(test_a_thread_that_dies_of_an_exception_fails_the_run),
+        cmocka_unit_test(test_two_leaders_fail_the_run_unless_an_expectation_allows_them),
         cmocka_unit_test(test_each_instance_has_to_print_finally_after_the_faults),
         cmocka_unit_test(test_assertions_of_an_sdk_are_judged_by_their_type),
         cmocka_unit_test(test_written_calls_are_judged_as_one_history),

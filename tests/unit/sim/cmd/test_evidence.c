@@ -253,16 +253,6 @@ static void test_an_application_has_to_get_some_response_that_is_no_error(void *
     assert_int_equal(run_campaign("while sleep 1; do bash get /health; done"), 0);
 }
 
-static void test_a_thread_that_dies_of_an_exception_is_named(void **state)
-{
-    (void)state;
-    write_file("t.yaml", HEAD "apps: {w: {}}\n");
-    write_file("lines", "Exception in thread Thread-1 (beat):\nTraceback (most recent call last):\n"
-                        "  File \"w.py\", line 4, in beat\nKeyError: 'TTL'\n");
-    assert_int_equal(run("run t.yaml --app w='cat lines; sleep 99'"), 0);
-    assert_says("a thread of w.1 died of an uncaught exception: KeyError: 'TTL'");
-}
-
 static void test_writes_to_an_isolated_leader_are_no_outage_beside_an_application(void **state)
 {
     (void)state;
@@ -304,7 +294,6 @@ int main(void)
         cmocka_unit_test(test_an_application_has_to_get_some_response_that_is_no_error),
         cmocka_unit_test(test_one_served_request_is_enough_whatever_else_an_application_does),
         cmocka_unit_test(test_a_refused_connection_is_an_attempt_if_a_fault_explains_it),
-        cmocka_unit_test(test_a_thread_that_dies_of_an_exception_is_named),
         cmocka_unit_test(test_writes_to_an_isolated_leader_are_no_outage_beside_an_application),
         cmocka_unit_test(test_a_run_that_is_cut_short_blames_no_flag),
     };

@@ -347,6 +347,25 @@ static void test_a_waiter_that_has_won_its_lock_needs_no_watch(void **state)
     BEYOND(EXEMPTION_LOCK_WON);
 }
 
+static void test_only_the_watcher_thread_of_a_closed_client_may_die(void **state)
+{
+    (void)state;
+    write_scenario("", "", "");
+    write_file("w.py", "import etcd3, sys, threading, time\n"
+                       "client = etcd3.client('10.0.0.1')\n"
+                       "client.cancel_watch(client.add_watch_callback('a', print))\n"
+                       "time.sleep(1)\n"
+                       "client.close()\n"
+                       "time.sleep(1)\n"
+                       "if sys.argv[1:]: threading.Thread(target=client.get, args=['a']).start()\n"
+                       "time.sleep(9999)\n");
+    pass_with("/usr/bin/python3 w.py", EXEMPTION_CLOSED_CLIENT);
+    EXEMPTED(EXEMPTION_CLOSED_CLIENT);
+    assert_int_equal(run("run t.yaml --app w='/usr/bin/python3 w.py goes-on'"), 7);
+    assert_says("application/thread/w/ValueError");
+    BEYOND(EXEMPTION_CLOSED_CLIENT);
+}
+
 /* w.1 watches until n1 crashes, and goes on with calls. w.2 runs $1, and watches from then on. */
 #define HANDS_OVER                                                               \
     "if [ $QUORATE_INSTANCE = 1 ]; then echo leading; " WATCH_ONCE "; echo $2\n" \
@@ -365,7 +384,8 @@ static void test_a_standby_may_take_a_lost_watch_over(void **state)
     assert_int_equal(run("run t.yaml --app w='bash w.sh 1'"), 6); /* w.2 was no standby */
     write_scenario("instances: 2, leads: ^leading, yields: ^following", CRASH, "");
     assert_int_equal(run("run t.yaml --app w='bash w.sh 8 following'"), 0);
-    assert_int_equal(run("run t.yaml --app w='bash w.sh 8'"), 6); /* w.1 still leads */
+    /* w.1 still leads */
+    assert_int_equal(run("run t.yaml --app w='bash w.sh 8' --known application/leaders"), 6);
     assert_says(NOT_SERVED);
     BEYOND(EXEMPTION_WATCH_HANDED_OVER);
 }
@@ -503,6 +523,7 @@ int main(void)
         cmocka_unit_test(test_a_mirror_is_stale_after_a_restore_until_it_reads_again),
         cmocka_unit_test(test_a_restart_has_to_keep_the_number_of_watched_parts),
         cmocka_unit_test(test_a_waiter_that_has_won_its_lock_needs_no_watch),
+        cmocka_unit_test(test_only_the_watcher_thread_of_a_closed_client_may_die),
         cmocka_unit_test(test_a_standby_may_take_a_lost_watch_over),
         cmocka_unit_test(test_holds_decides_which_instances_need_a_watch),
         cmocka_unit_test(test_only_a_recording_without_faults_need_not_meet_one),

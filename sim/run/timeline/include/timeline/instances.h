@@ -42,6 +42,8 @@ struct app_causes {
     ARRAY(const char *) tests; /* the names of those that have failed, sorted */
     const char *exception;     /* the type of the last one; NULL: none */
     bool in_thread_traceback;
+    bool is_watcher_thread; /* that traceback is of the thread that python-etcd3 starts for watches
+                             */
 };
 
 struct app_process {
@@ -219,6 +221,8 @@ void instances_note_connections(struct timeline *t);
 
 /* app_crashes.c */
 /* Takes REPORT_CRASH, REPORT_CHILD_FAILED or REPORT_BACKGROUND_FAILED. */
+/* Returns NULL for the command after `--`. */
+struct instance *app_process_instance(struct app_process *process);
 void app_crashes_note(struct app_process *process, const struct task_report *report);
 /* Fails the run for a noted crash, unless the exit code of the instance shows it. */
 void app_crashes_check(struct app_process *process);
@@ -304,6 +308,8 @@ void instance_tell_end(const struct instance *instance, int exit_code);
 
 /* app_causes.c */
 void app_causes_read(struct app_process *process, struct slice line);
+/* To be called when the process has exited by itself. */
+void app_causes_note_exit(struct app_process *process);
 void app_causes_reset(struct app_process *process);
 /* Returns the failed tests, or else the last exception unless the fingerprint names it already. */
 struct failure_cause app_causes_name(struct app_process *process, bool names_exception);

@@ -2,7 +2,7 @@
  * twin that passes. */
 #include "support/played.h"
 
-#define THREE  "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define THREE  HEAD "members: [n1, n2, n3]\nleader: n1\n"
 #define PROBED THREE "probe: {put: 100ms}\n"
 
 static void assert_pass(const char *text)

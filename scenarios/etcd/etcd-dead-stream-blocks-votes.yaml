@@ -8,6 +8,7 @@ members: [n1, n2]
 leader: n1
 load: [{clients: 8, mix: {put: 1}, rate: 20/s open, endpoints: [n2]}]
 probe: {put: 500ms}
+machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 100ms, power-off: n2, for: 100ms}
   - {at: 2s, partition: n2 -> n1, for: 3s}

@@ -13,14 +13,15 @@ load:
   - {name: readers, clients: 3, endpoints: [n3], keys: {count: 6}, rate: 50/s open, timeout: 1s,
      mix: {get: 3, get-serializable: 10, list: 2, put: 3, watch: 2, random-range: 4, random-maintenance: 6}}
   - {name: cache, hold: watch, clients: 3}
+machines: {tcp-backoff: false}   # the snapshot follows the partition at once
 timeline:
   - {at: 100ms, partition: {isolate: n3}, keep: clients, for: 700ms}
   - {at: 500ms, crash: [n1, n2], for: 10ms}   # also without the flag for catch-up entries, n3 now needs a snapshot
-  - {at: 801ms, link: n3 <-> all, reset: true, for: 1ms}   # drops the entries that wait in the connection
+  - {at: 780ms, link: n3 <-> all, reset: true, for: 1ms}   # drops the entries that wait in the connection
   - {at: 1500ms, crash: n3, for: 10ms}
   - {at: 1900ms, partition: {isolate: n3}, keep: clients, for: 700ms}
   - {at: 2500ms, crash: [n1, n2], for: 10ms}
-  - {at: 2601ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {at: 2580ms, link: n3 <-> all, reset: true, for: 1ms}
 nemesis:
   crash: {mean-every: 6s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 600ms, kinds: [compact, defragment]}

@@ -5,7 +5,7 @@ about: |
 weight: 2
 members: [n1, n2, n3]
 leader: n1
-machines: {sync: 5ms}
+machines: {sync: 5ms, tcp-backoff: false}   # the snapshot follows the partition at once
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
 load:
@@ -14,7 +14,7 @@ load:
 timeline:
   - {at: 50ms, partition: {isolate: n3}, keep: clients, for: 950ms}
   - {at: 500ms, crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
-  - {at: 1001ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {at: 990ms, link: n3 <-> all, reset: true, for: 1ms}
   - {at: 990ms, link: all -> n3, messages: snapshot, loss: 100%, for: 1ms..300ms}
 nemesis:
   power-off: {mean-every: 5s, for: 5ms..100ms, file-ops: 100%, aim: snapshot}

@@ -13,7 +13,7 @@ timeline:
   - {at: 800ms, when: leader != none, within: 1s, crash: leader, for: 300ms..500ms}
   - {at: 2s, partition: {isolate: follower}, keep: clients, for: 300ms}
   - {at: 1950ms, ctl: "member remove ${n4.id} --command-timeout=1s"}
-  - {at: 2600ms, partition: {isolate: leader}, for: 1s}
+  - {at: 2600ms, when: leader != none, within: 1s, partition: {isolate: leader}, for: 1s}
 reaches:
   - {after: 800ms, before: 1950ms, when: voters == 4 and (election(n1) or election(n2) or election(n3))}
   - {after: 1950ms, when: voters == 3}

@@ -117,13 +117,13 @@ static void test_backoff_excuses_a_link_only_until_its_next_retransmission(void 
     struct fixture f;
     (void)state;
 #define CUT(at) "timeline: [{at: " at ", partition: [[n1], [n2]], for: 550ms}]\n"
-    run_with(&f, SCENARIO "machines: {tcp-backoff: true}\n" CUT("1900ms"), accept_write);
+    run_with(&f, SCENARIO CUT("1900ms"), accept_write);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
     teardown(&f);
-    run_with(&f, SCENARIO "machines: {tcp-backoff: true}\n" CUT("1400ms"), accept_write);
+    run_with(&f, SCENARIO CUT("1400ms"), accept_write);
     assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
     teardown(&f);
-    run_with(&f, SCENARIO CUT("1900ms"), accept_write);
+    run_with(&f, SCENARIO "machines: {tcp-backoff: false}\n" CUT("1900ms"), accept_write);
     assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
     teardown(&f);
 }

@@ -11,14 +11,16 @@
 #define USUAL_MS 20
 
 /* Returns how long a put to the leader takes if it is sent 1 s after the fault has begun. It needs
- * one round trip to the follower, and there one write and one sync. */
+ * one round trip to the follower, and there one write and one sync. No wait for a
+ * retransmission adds to the length of the fault. */
 static int64_t put_ms(const char *fault, const char *bytes)
 {
     struct fixture f;
     char text[512];
     fmt(text, sizeof(text),
         HEAD "load: {clients: 1, endpoints: [n1], requests: [{at: 0s, client: 1, put: 1}, {at: 2s, "
-             "client: 1, put: 1, bytes: %s}]}\ntimeline: [{at: 1s, %s}]\nuntil: 6s\n",
+             "client: 1, put: 1, bytes: %s}]}\ntimeline: [{at: 1s, %s}]\nuntil: 6s\n"
+             "machines: {tcp-backoff: false}\n",
         bytes, fault);
     setup(&f, text, false);
     go(&f);

@@ -1,5 +1,6 @@
 version: 2
 scenario: cut-off
+on: sim:etcd
 about: One cache is cut off while the other writes. Run it with --app cache='python3 cache.py'.
 members: [n1, n2, n3]
 known-stalls: warn

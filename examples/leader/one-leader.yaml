@@ -1,5 +1,6 @@
 version: 2
 scenario: one-leader
+on: sim:etcd
 members: [n1, n2, n3]
 apps:
   worker: {instances: 3, ready: "^started", leads: "^leading", yields: "^following"}

@@ -1,5 +1,6 @@
 version: 2
 scenario: random-faults
+on: sim:etcd
 about: The workers of one-leader.yaml under random faults, which hit both them and the members.
 members: [n1, n2, n3]
 known-stalls: warn

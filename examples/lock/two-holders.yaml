@@ -1,5 +1,6 @@
 version: 2
 scenario: two-holders
+on: sim:etcd
 about: |
   `etcdctl lock NAME COMMAND` lets its command continue when the lock's lease has expired. So a holder
   that is cut off for longer than that works at the same time as the next one. Run it with --app job=./holder.sh.

@@ -1,5 +1,6 @@
 version: 2
 scenario: primary-cut-off
+on: sim:etcd
 about: |
   The primary of three Patroni instances cannot reach etcd for longer than its lock lasts, and
   returns. Run it with --app db=./start.sh; on real processes, as an ordinary user.

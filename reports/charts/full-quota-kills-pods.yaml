@@ -1,5 +1,6 @@
 version: 2
 scenario: full-quota-kills-pods
+on: sim:etcd
 about: |
   Old revisions fill a quota of 2 MiB. A minute later, an operator frees the space and disarms the alarm.
 pods: {}

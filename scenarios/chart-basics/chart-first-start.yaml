@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-first-start
+on: sim:etcd
 about: The pods start for the first time. The first one may be killed or deleted before its etcd serves.
 pods: {}
 members: replicas

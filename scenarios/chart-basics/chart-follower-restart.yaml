@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-follower-restart
+on: sim:etcd
 about: |
   The last pod is deleted: alone, with all other followers, while it is cut off or has a slow link, or while the leader's
   pod is down.

@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-late-start
+on: sim:etcd
 about: The pods start for the first time, but the first or the last one is late, or the first one is cut off.
 pods: {min-replicas: 2}
 members: replicas

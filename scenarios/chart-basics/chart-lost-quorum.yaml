@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-lost-quorum
+on: sim:etcd
 about: |
   All pods but the last one are down for so long that a liveness probe which needs a quorum kills that one too.
 pods: {min-replicas: 2}

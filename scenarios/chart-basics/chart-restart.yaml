@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-restart
+on: sim:etcd
 about: |
   The leader's pod or all pods restart with their volumes, by deletion, a crash or a power failure. The last pod is deleted
   again while it starts, or loses its power while it stops.

@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-rolling-restart
+on: sim:etcd
 about: |
   The pods are replaced in turn, as by `kubectl rollout restart`. With a slow start, each etcd has its ports open while it
   still loads its database.

@@ -1,5 +1,6 @@
 version: 2
 scenario: chart-upgrade
+on: sim:etcd
 about: |
   The release is upgraded at its size, as by `helm upgrade --wait`. With a slow start a rolling restart follows, because an
   upgrade that changes nothing replaces no pod.

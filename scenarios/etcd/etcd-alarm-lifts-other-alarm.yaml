@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-alarm-lifts-other-alarm
+on: sim:etcd
 about: |
   Both alarms are raised, and NOSPACE is disarmed. The members then apply writes, although CORRUPT is still active.
   One that restarts loads that alarm and refuses them, so the members diverge.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-alarm-skips-permissions
+on: sim:etcd
 about: |
   While there is a NOSPACE alarm, members check no permissions of writes, so a client without a user deletes a key.
   A member that has restarted since the alarm does check them, and keeps the key. 3.4.23 and 3.5.16 do this.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-auth-reads-closed-database
+on: sim:etcd
 about: |
   A follower panics at an authenticated read while it installs a snapshot. It closes its old database before it gives
   the new one to its store of users, and the read looks its user up in between.

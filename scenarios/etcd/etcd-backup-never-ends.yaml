@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-backup-never-ends
+on: sim:etcd
 about: |
   A read of the database fails during a backup. The Snapshot RPC discards that error. It then sends empty chunks in an
   endless loop, because the number of bytes sent never reaches the size of the database.

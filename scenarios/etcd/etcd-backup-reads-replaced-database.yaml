@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-backup-reads-replaced-database
+on: sim:etcd
 about: |
   A follower installs a snapshot just after it has begun a backup. The backup opens the database file again by its name,
   and so joins the meta pages of the old database with the data pages of the new one.

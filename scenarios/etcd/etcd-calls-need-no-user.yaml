@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-calls-need-no-user
+on: sim:etcd
 about: |
   Authentication is enabled, and a client without a user compacts the history.
 members: [n1]

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-canceled-watch-lacks-prev-kv
+on: sim:etcd
 about: |
   A client that reads slowly cancels watches with `prev_kv`. The member forgets that option at once, and sends the
   events that were still waiting without their previous values.

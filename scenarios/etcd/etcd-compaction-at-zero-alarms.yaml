@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-compaction-at-zero-alarms
+on: sim:etcd
 about: |
   After a compaction at revision 0, the periodic check raises CORRUPT on a healthy cluster. The members remember the
   hash of that compaction, and return it when revision 0 means the newest one. A restarted follower has forgotten it.

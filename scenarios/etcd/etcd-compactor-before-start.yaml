@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-compactor-before-start
+on: sim:etcd
 about: |
   A member panics if its start takes longer than the retention of automatic compaction. The compactor runs
   before the server has started. Here the start waits for the hash of a paused peer.

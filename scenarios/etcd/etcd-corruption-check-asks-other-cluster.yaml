@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-corruption-check-asks-other-cluster
+on: sim:etcd
 about: |
   Two of three members are restored from a backup, and the third still runs in the old cluster. The periodic check
   of the new leader compares its hash with that one, and raises CORRUPT. etcd issue 15548.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-dead-stream-blocks-votes
+on: sim:etcd
 about: |
   After n2's power failure, n1 keeps reading a dead stream, so n2 sends its messages as HTTP requests, four at
   a time. Four forwarded writes then wait at n1 for a leader, and no vote passes until TCP's keep-alive ends the

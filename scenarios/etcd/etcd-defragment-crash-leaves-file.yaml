@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-defragment-crash-leaves-file
+on: sim:etcd
 about: |
   A member crashes before it renames its defragmented copy of the database. Earlier versions removed such a db.tmp file
   when they listed their snapshots at startup. Since 3.7 the start lists none, so each such crash leaves a whole copy.

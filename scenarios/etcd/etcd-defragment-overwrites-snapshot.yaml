@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-defragment-overwrites-snapshot
+on: sim:etcd
 about: |
   A follower loses acknowledged writes if it installs a snapshot while it is defragmented. The defragmentation renames
   its copy of the old database over the new one, which shows at the next start.

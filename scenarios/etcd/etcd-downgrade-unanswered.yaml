@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-downgrade-unanswered
+on: sim:etcd
 about: |
   A healthy cluster enables a downgrade and cancels it. etcd 3.5 carries both requests out, but never responds to them.
 members: [n1]

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-dropped-expiry-waits
+on: sim:etcd
 about: |
   A leader drops proposals while it tries to transfer its leadership, here to a member that is down. If a lease expires
   just then, the leader repeats the revocation only after its request timeout of 5 s and two election timeouts. The key

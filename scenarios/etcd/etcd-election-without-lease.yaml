@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-election-without-lease
+on: sim:etcd
 about: |
   The lease of a candidate in an election expires, which deletes its key. When the leader leaves, the
   candidate is told that it has won, although others can win too. 3.4.23 and 3.5.16 do this.

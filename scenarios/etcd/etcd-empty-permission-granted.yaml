@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-empty-permission-granted
+on: sim:etcd
 about: |
   A role is granted a permission whose range ends before it begins. Newer releases reject it.
 members: [n1]

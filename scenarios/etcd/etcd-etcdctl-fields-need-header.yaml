@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-etcdctl-fields-need-header
+on: sim:etcd
 about: |
   The client library makes the response to `alarm disarm` itself, without a header. etcdctl panics if it is to print
   that response with --write-out=fields.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-expiry-ends-new-lease
+on: sim:etcd
 about: |
   A client revokes a lease and grants a new one with the same ID. The old lease expires on the leader before these
   entries are committed, and its revocation ends the new lease. 3.4.23 and 3.5.16 do this.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-failed-defragmentation-leaves-file
+on: sim:etcd
 about: |
   The disk is full while a defragmentation copies the database. The member closes the copy before it asks for its path,
   which is empty by then. So it removes nothing, and the copy keeps the space that was left.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-failed-defragmentation-panics
+on: sim:etcd
 about: |
   The disk refuses the temporary file of a defragmentation. The member returns an error and continues without a
   transaction of its backend, so the next write dereferences a nil pointer.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-failed-fsync-trusted
+on: sim:etcd
 about: |
   An fsync of the WAL fails, and etcd exits. Linux marks the pages clean and keeps them in its cache, so the restarted
   member reads the entries and appends further ones. After a power failure the WAL has a hole, and etcd drops all

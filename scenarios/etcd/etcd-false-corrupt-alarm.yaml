@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-false-corrupt-alarm
+on: sim:etcd
 about: |
   A healthy member raises CORRUPT and refuses writes. If no key is left, its hash includes the revisions that a
   compaction is still deleting, so the periodic check gets different hashes for the same revision.

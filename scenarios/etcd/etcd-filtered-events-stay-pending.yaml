@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-filtered-events-stay-pending
+on: sim:etcd
 about: |
   A watch filters out puts. etcd counts their events as pending and never sends them, so the gauge
   etcd_debugging_mvcc_pending_events_total does not return to 0.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-follower-cannot-promote
+on: sim:etcd
 about: |
   With authentication, root asks a follower to promote a learner. The follower forwards the request without the token,
   and retries until the call times out.

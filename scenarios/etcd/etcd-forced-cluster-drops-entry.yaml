@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-forced-cluster-drops-entry
+on: sim:etcd
 about: |
   After a power failure, --force-new-cluster discards the last entry of the log, although the database has applied
   it. A member that joins later lacks that write. The WAL is not fsynced when only its commit index changes.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-forced-cluster-interrupted
+on: sim:etcd
 about: |
   A member crashes after its start with --force-new-cluster, before its first election. Its WAL has the removal of the
   other member, but not the commit. After a normal start it waits for that member forever.

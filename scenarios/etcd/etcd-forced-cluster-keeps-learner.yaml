@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-forced-cluster-keeps-learner
+on: sim:etcd
 about: |
   --force-new-cluster removes the voters of the last snapshot, and the members that were added after it. A learner of
   that snapshot stays in the new cluster.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-former-leader-describes-lease
+on: sim:etcd
 about: |
   A restarted former leader serves LeaseTimeToLive, which a follower still forwards to it. The client gets the TTL
   9223372036, and the keys lack an acknowledged one.

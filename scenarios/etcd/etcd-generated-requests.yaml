@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-generated-requests
+on: sim:etcd
 about: |
   Requests that neither etcdctl nor `calls` can send. Each case is one iteration of `random-edges`, whose seed generates
   the request of a known bug; `quorate explain` describes the bug. `also` and `and` avoid bugs that would show first.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-hash-at-revision-one
+on: sim:etcd
 about: |
   Hash returns revision 1 while the member installs a snapshot. It reads the revision without the lock that the
   store holds during its restore.

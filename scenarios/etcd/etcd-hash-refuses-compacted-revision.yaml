@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-hash-refuses-compacted-revision
+on: sim:etcd
 about: |
   HashKV fails with "required revision has been compacted" at the revision of the last compaction, although Range
   still serves that revision.

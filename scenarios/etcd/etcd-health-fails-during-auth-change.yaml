@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-health-fails-during-auth-change
+on: sim:etcd
 about: |
   A health check reads a key with a token of root that it takes at its start. If the member then enables authentication,
   or changes a user or role, it denies its own read and reports that it is not healthy.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-initial-check-waits
+on: sim:etcd
 about: |
   All members restart together with the initial corruption check. Each asks its peers for their hashes, and responds to
   theirs only afterwards. Every request therefore times out, and the cluster serves 14 s late.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-join-asks-stale-member
+on: sim:etcd
 about: |
   A learner has started but received no entries. A new voter asks it first for the member list, finds that list
   outdated, and exits without asking the others. The learner needs a leader, and the quorum needs that voter.

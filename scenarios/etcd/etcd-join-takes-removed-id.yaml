@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-join-takes-removed-id
+on: sim:etcd
 about: |
   A member is removed and added again at the same address. The new process asks a peer for its ID, and that peer has
   not applied the removal yet. It starts with the removed ID and an empty log, and panics at the next heartbeat.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-join-waits-for-version
+on: sim:etcd
 about: |
   Two added members start together, and neither ever joins. Each listens for its peers, and asks the other for its
   version before it serves requests. That request has no timeout.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-last-valid-snapshot-purged
+on: sim:etcd
 about: |
   A member crashes after it has written a .snap file, and before its WAL records that snapshot. At its next start it
   ignores the new file and loads the one before, which --max-snapshots=1 then purges. If it stops again before its next

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-last-voter-removed
+on: sim:etcd
 about: |
   Without the strict check, a request to remove the only voter is committed. The member panics when it applies the
   entry. 3.4.23 and 3.5.16 do this.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-late-read-states-block-raft
+on: sim:etcd
 about: |
   A follower repeats its ReadIndex request every 500 ms while the leader is paused, and then gets all the responses. Its
   read loop takes the first one. The Raft loop waits up to 1 s to pass on each further one, and so does the next write.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-lease-ends-after-pause
+on: sim:etcd
 about: |
   The leader is paused, and a new leader renews a lease. When the old one resumes, all its leases seem to have
   expired. It revokes 16 at a time, and sends the later revocations to the new leader. Like etcd issue 15247, but

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-lease-shows-keys
+on: sim:etcd
 about: |
   A user without any role asks for the keys of a lease, and gets their names.
 members: [n1]

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-live-lease-reported-expired
+on: sim:etcd
 about: |
   A restarted former leader reports a live lease as expired. It is back before its followers notice, and does not know
   yet that its grant was committed. A follower still forwards LeaseTimeToLive to it, and the client gets the TTL -1.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-lock-without-lease
+on: sim:etcd
 about: |
   The lease of a client that waits for a lock expires, which deletes its key. When the holder leaves, the
   waiter is told that it has the lock, although others can take it. 3.4.23 does this, 3.5.16 does not.

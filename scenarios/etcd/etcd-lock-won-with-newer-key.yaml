@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-lock-won-with-newer-key
+on: sim:etcd
 about: |
   The lease of a client that waits for a lock is revoked and granted again, and a second call with it creates its key
   again, now behind a third client. When the holder leaves, both the first call and the third client get the lock.

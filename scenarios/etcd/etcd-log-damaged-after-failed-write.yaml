@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-log-damaged-after-failed-write
+on: sim:etcd
 about: |
   After one failed write to its WAL, a member exits and never starts again. It has written a further record before it
   exited, whose checksum includes the record that is missing. That record belongs to a snapshot, which waits for the log

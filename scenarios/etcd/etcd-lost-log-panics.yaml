@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-lost-log-panics
+on: sim:etcd
 about: |
   A follower starts from an older copy of its directory. The leader's next heartbeat commits an entry that the follower
   had acknowledged and no longer has, which fails an assertion of Raft.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-missing-permission-panics
+on: sim:etcd
 about: |
   A RoleGrantPermission request without a permission makes each member panic that applies it. Newer releases reject it.
 members: [n1]

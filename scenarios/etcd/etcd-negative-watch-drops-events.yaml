@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-negative-watch-drops-events
+on: sim:etcd
 about: |
   Before any compaction, a watch from revision -1 is accepted. A watch that is catching up at the
   same time gets none of its past events. etcd PR 20693, fixed in 3.4.38, 3.5.24 and 3.6.6.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-new-database-torn
+on: sim:etcd
 about: |
   bbolt creates a database under its final name, with one write of four pages. A power failure before the fsync
   leaves an invalid file. The member has no data yet, but panics on that file at every later start. Real ext4 leaves a

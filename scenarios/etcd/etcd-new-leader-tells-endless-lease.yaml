@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-new-leader-tells-endless-lease
+on: sim:etcd
 about: |
   A member reads the remaining time of a lease while it does not lead, and checks only afterwards whether it leads. If
   it has become the leader in between, the client gets the TTL 9223372036.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-new-token-called-outdated
+on: sim:etcd
 about: |
   A client adds a role, authenticates at the leader, and at once writes through a follower that lags. The follower
   reads the revision of its users and roles before it waits for the token, so the write carries an old one.

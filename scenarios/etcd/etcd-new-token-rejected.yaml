@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-new-token-rejected
+on: sim:etcd
 about: |
   A client authenticates at the leader, and at once uses its simple token at a distant follower. A token contains the
   index for which a member has to wait, but since 3.5.3 that is the entry before the Authenticate. The follower does not

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-new-watch-lacks-prev-kv
+on: sim:etcd
 about: |
   A member starts a watch, and only then takes a lock to note its option `prev_kv`. The events in between are sent
   without their previous values. The pause is random, because the number of that lock differs between versions.

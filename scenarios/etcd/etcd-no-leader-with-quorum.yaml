@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-no-leader-with-quorum
+on: sim:etcd
 about: |
   Without pre-vote, a member with an older log and a shorter election timeout keeps starting elections.
   Each new term restarts the timer of the only member that could win, so a quorum runs without a leader.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-old-database-returns
+on: sim:etcd
 about: |
   A follower installs a snapshot, and loses power before the rename of the new database is durable. Its old database
   returns, in which etcd has stored the snapshot's index when it closed it. So the member lacks the writes in between.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-old-password-works
+on: sim:etcd
 about: |
   After a change of a password, the old one works again and the new one does not, until the next commit of the
   database. A lookup in the buffer of recent writes reads one slot beyond its end, which still has the old

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-old-user-record-diverges
+on: sim:etcd
 about: |
   A user gets the role root and writes a key. n1 has not committed its database since, finds the old record of the
   user as in etcd-old-password-works, and denies the entry. n2 applies it, so the members diverge.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-older-snapshot-saved-last
+on: sim:etcd
 about: |
   A follower is slow to save its own snapshot, and saves a newer one from the leader meanwhile. At its next start it
   takes the last snapshot in the WAL instead of the newest, and it never starts again.

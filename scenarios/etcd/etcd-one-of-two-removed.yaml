@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-one-of-two-removed
+on: sim:etcd
 about: |
   The leader of two voters is removed, and stops. The other one loses power before the commit is on its disk.
   After its restart it needs the vote of the removed member. etcd's Raft library warns of such removals. Up to 3.6 this

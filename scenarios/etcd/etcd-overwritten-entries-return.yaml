@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-overwritten-entries-return
+on: sim:etcd
 about: |
   A former leader has many uncommitted entries. Its successor overwrites the first of them, and it takes a snapshot
   there. After a restart it reads the rest of the old entries from its WAL again, so its log seems to end in an old

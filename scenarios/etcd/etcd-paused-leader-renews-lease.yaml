@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-paused-leader-renews-lease
+on: sim:etcd
 about: |
   The leader is paused and cut off. A new leader revokes a lease, and the old one renews it when it
   resumes. Like etcd issue 15247, but the fix for that issue does not prevent it.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-progress-before-events
+on: sim:etcd
 about: |
   A watch begins at an old revision and asks for its progress at once. The response names the newest
   revision before the events up to it were sent. etcd issue 15220, fixed in 3.4.25 and 3.5.8.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-proxy-cache-refilled
+on: sim:etcd
 about: |
   The gRPC proxy drops a key from its cache before it passes a put on, and not afterwards. A read during the put caches
   the old value, and serializable reads get that value until the next write.

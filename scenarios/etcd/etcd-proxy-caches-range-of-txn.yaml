@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-proxy-caches-range-of-txn
+on: sim:etcd
 about: |
   The gRPC proxy caches the response to a range within a transaction, whose header has only a revision. It then gives
   that response to a serializable read of the same key.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-proxy-drops-watch-cancellation
+on: sim:etcd
 about: |
   etcdctl watches through the gRPC proxy, its token expires, and the member restarts. The proxy resumes its own watch
   with that token, and the member refuses it. The watch of etcdctl stays open, and gets no more events.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-proxy-keeps-open-ended-range
+on: sim:etcd
 about: |
   The gRPC proxy caches a range without an upper end as if it were empty, so no put drops it from the cache. A
   serializable read of that range then misses a put that the same proxy has acknowledged.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-proxy-resolver-spins
+on: sim:etcd
 about: |
   A gRPC proxy watches its resolver prefix. The member restarts after a compaction, so the watch cannot resume. The proxy
   then reads from the closed channel of that watch in an endless loop.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-quota-ignores-nested-txn
+on: sim:etcd
 about: |
   A put that is larger than the quota succeeds inside a nested transaction. Newer releases refuse it, and raise the
   NOSPACE alarm.

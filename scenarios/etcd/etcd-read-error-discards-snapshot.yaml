@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-read-error-discards-snapshot
+on: sim:etcd
 about: |
   A follower has caught up by a snapshot. At its next start, one read of that .snap file fails. etcd renames the intact
   file as broken, finds a gap in its WAL without it, and never starts again. n1 and n2 restart first, because etcd

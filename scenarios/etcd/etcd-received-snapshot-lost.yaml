@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-received-snapshot-lost
+on: sim:etcd
 about: |
   A follower records a leader's snapshot in its WAL before the name of the snapshot's database is durable. Up to etcd
   3.7, the fsync of a new .snap file also saves that name. To see that the member never starts again after a power

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-refused-put-applied
+on: sim:etcd
 about: |
   A put is refused because its lease does not exist, and then that lease is granted. The database stores the lease, but
   not the index of its entry. So the member applies the put again after a crash, and this time it succeeds.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-refused-transaction-applied
+on: sim:etcd
 about: |
   A transaction reads at a compacted revision and puts a key. The member that was asked refuses it, but
   the others skip the read and apply the put, so the members diverge. etcd issue 18667, fixed in 3.7.0.

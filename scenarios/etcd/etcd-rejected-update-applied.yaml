@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-rejected-update-applied
+on: sim:etcd
 about: |
   `member update` asks for a peer URL that another member has, and is rejected. A member that restarts applies the entry
   again, this time without validating it, and then has the wrong URL for its peer.

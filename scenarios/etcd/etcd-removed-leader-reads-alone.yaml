@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-removed-leader-reads-alone
+on: sim:etcd
 about: |
   The leader of two voters removes itself. One voter is left, so it confirms reads without asking anyone, although it is
   not that voter. It runs for another second, in which the other member is elected and overwrites the key.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-removed-member-panics
+on: sim:etcd
 about: |
   A removed member panics at a serializable read, because it closes its database while it still accepts requests.
   Without the pause, this hits the reads that wait for its last commit.

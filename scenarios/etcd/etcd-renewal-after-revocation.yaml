@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-renewal-after-revocation
+on: sim:etcd
 about: |
   A follower has acknowledged the revocation of a lease, and the leader has not applied it yet, because it is
   defragmenting. Since 3.7.0 the leader renews a lease that it still has without waiting for such entries.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-renewed-lease-ends
+on: sim:etcd
 about: |
   The leader's disk stalls, and the others elect a new leader, which renews a lease. The old leader has
   not heard of the renewals, and revokes the lease when its disk works again. etcd issue 15247, fixed in

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-restart-during-downgrade
+on: sim:etcd
 about: |
   A member is down while a downgrade is canceled. Its database still says that the downgrade is enabled, so etcd 3.5
   refuses to start, and never learns of the cancellation.

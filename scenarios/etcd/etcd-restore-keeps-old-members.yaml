@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-restore-keeps-old-members
+on: sim:etcd
 about: |
   A backup is restored as a new cluster. Its database still has the member of the old cluster, which etcd 3.6 would
   count as a voter. Only the simulator reads the database. etcd pull request 20995 removes such members.

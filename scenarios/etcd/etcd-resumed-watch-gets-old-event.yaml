@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-resumed-watch-gets-old-event
+on: sim:etcd
 about: |
   A watch of clientv3 without a start revision loses its connection before its first event. The client resumes at the
   revision at which the watch was created, instead of the next one, and delivers the write of that revision.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-revision-used-twice
+on: sim:etcd
 about: |
   A compaction removes the tombstone that has the newest revision, and the member is killed before it
   records that the compaction has ended. After the restart it uses that revision again. etcd issue

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-second-snapshot-panics
+on: sim:etcd
 about: |
   A follower is slow to open the database of a snapshot, and gets a second snapshot meanwhile. It deletes the first
   one's database, and then panics because that is missing.

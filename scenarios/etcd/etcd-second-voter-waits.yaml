@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-second-voter-waits
+on: sim:etcd
 about: |
   A cluster of one member adds a voter and starts it at once. The new member first asks the old one whether a downgrade
   is enabled. The response needs a quorum of both, so writes fail until that request has timed out.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-silent-stream-kept
+on: sim:etcd
 about: |
   n3 is cut off for 15 s. etcd 3.4 gives up its silent streams after 5 s, and dials again. Since 3.5 that timeout has no
   effect, so n3 waits for TCP's next retransmission, about 11 s after the partition has healed.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-single-member-loses-write
+on: sim:etcd
 about: |
   A cluster of one member acknowledges a write before it has fsynced its WAL, and loses the write in a
   power failure. etcd issue 14370, fixed in 3.4.21.

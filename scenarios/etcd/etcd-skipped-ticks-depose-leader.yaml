@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-skipped-ticks-depose-leader
+on: sim:etcd
 about: |
   A restarted follower advances its election timer by all but two ticks when its second peer connects, even if it has
   followed a leader for long. It starts an election if the next heartbeat takes two ticks. Here its ticks are shorter

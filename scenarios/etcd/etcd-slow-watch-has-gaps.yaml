@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-slow-watch-has-gaps
+on: sim:etcd
 about: |
   Many watches share a stream that is read slowly, while the history is compacted. Instead of being
   canceled, they go on after the events that they have missed. etcd issue 17529, fixed in 3.4.31 and

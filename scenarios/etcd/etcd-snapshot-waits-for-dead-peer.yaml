@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-snapshot-waits-for-dead-peer
+on: sim:etcd
 about: |
   A follower gets no entries for 30 s if it loses power while it stores a snapshot. The leader waits for the response to
   its request without a time limit, until TCP's keep-alive ends the connection.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-sole-voter-reads-early
+on: sim:etcd
 about: |
   The leader of two voters removes itself, and acknowledges a write that follows the removal. The other voter learns
   only that the removal is committed. It elects itself, and serves a read before the first commit of its term.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stale-read
+on: sim:etcd
 about: |
   A follower repeats its request for a read index, with the same ID. The leader later takes an old heartbeat response
   for the confirmation of a newer read, and serves that read although another leader has overwritten the key. etcd issue

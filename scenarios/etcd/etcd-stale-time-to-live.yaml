@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stale-time-to-live
+on: sim:etcd
 about: |
   A partitioned leader says that a lease is alive after its successor has revoked it. LeaseTimeToLive asks no quorum.
   The longer election timeout of n1 only widens the window before it steps down.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stale-unix-socket
+on: sim:etcd
 about: |
   A member that also listens on a Unix socket crashes. The file of the socket stays, and etcd cannot bind it again.
 members: [n1]

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stalled-leader-renews-lease
+on: sim:etcd
 about: |
   The leader's disk stalls. A new leader revokes a lease, and the old one still renews it. etcd issue
   15247, fixed in 3.4.31 and 3.5.13.

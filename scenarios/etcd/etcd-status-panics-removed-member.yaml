@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-status-panics-removed-member
+on: sim:etcd
 about: |
   A member panics at a Status request after it has applied its own removal, because it no longer finds its ID. It keeps
   serving for up to a second then, so a monitor that asks for the status can hit this.

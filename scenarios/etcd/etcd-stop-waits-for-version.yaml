@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stop-waits-for-version
+on: sim:etcd
 about: |
   A leader does not exit after SIGTERM while a follower is paused. It has asked that follower for its version, and
   the request has no timeout.

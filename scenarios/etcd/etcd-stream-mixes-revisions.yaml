@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stream-mixes-revisions
+on: sim:etcd
 about: |
   A negative revision asks for the newest one, as 0 does. But a RangeStream then reads each chunk at the revision that
   is the newest at that moment. Here, large values delay the last chunk. Since etcd 3.7.0.

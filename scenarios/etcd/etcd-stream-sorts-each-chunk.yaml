@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-stream-sorts-each-chunk
+on: sim:etcd
 about: |
   A RangeStream with a sort target but no sort order sorts each chunk by itself, and continues after the chunk's last
   key. It omits the key a, and repeats others. Since etcd 3.7.0.

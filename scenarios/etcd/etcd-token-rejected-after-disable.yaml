@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-token-rejected-after-disable
+on: sim:etcd
 about: |
   A client disables authentication, and then reads with the token that it still has. Newer releases ignore the token.
 members: [n1]

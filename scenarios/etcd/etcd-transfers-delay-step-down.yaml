@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-transfers-delay-step-down
+on: sim:etcd
 about: |
   An isolated leader is asked again and again to hand over, to one follower and then the other. Each request restarts
   the timer by which it notices that it has no quorum, so it stays the leader.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-txn-skips-permissions
+on: sim:etcd
 about: |
   A user who may only write a key reads it through a transaction: with a range in a nested transaction, or with the
   prev_kv of a put.

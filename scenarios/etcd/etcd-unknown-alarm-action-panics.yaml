@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-unknown-alarm-action-panics
+on: sim:etcd
 about: |
   An Alarm request with an unknown action makes the member that got it panic. Applying it returns neither a response
   nor an error.

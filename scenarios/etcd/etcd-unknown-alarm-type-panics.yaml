@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-unknown-alarm-type-panics
+on: sim:etcd
 about: |
   A request that activates an alarm of an unknown type makes each member panic that applies it.
 members: [n1]

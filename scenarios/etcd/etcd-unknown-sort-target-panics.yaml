@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-unknown-sort-target-panics
+on: sim:etcd
 about: |
   A Range request with an unknown sort target makes the member panic. Newer releases reject it.
 members: [n1]

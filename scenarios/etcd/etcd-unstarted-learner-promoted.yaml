@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-unstarted-learner-promoted
+on: sim:etcd
 about: |
   The leader lists a new learner, but has not passed it to Raft yet. It finds no progress for it, considers it caught
   up, and promotes it. The quorum grows to three although the new voter has never run.

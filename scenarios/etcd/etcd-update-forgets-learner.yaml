@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-update-forgets-learner
+on: sim:etcd
 about: |
   After MemberUpdate, a learner is listed as a fourth voter. Raft still has three, so two of them elect a leader.
   Only the simulator sees the votes. etcd issue 21694.

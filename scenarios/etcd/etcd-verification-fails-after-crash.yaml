@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-verification-fails-after-crash
+on: sim:etcd
 about: |
   etcd does not write its WAL when only the commit index changes, so after a crash the database can be ahead of it. A
   member whose next start fails verifies its files, and then reports its own assertion instead of the error.

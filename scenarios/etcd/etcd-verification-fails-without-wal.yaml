@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-verification-fails-without-wal
+on: sim:etcd
 about: |
   An added member creates its database, and cannot reach its peers. With ETCD_VERIFY it then verifies its files, and
   reports the missing WAL instead of the reason for which it could not join.

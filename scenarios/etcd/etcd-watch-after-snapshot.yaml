@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-watch-after-snapshot
+on: sim:etcd
 about: |
   A follower with watches is cut off until it needs a snapshot. Afterwards a watch gets events for a
   second time (etcd issue 15271, fixed in 3.4.25 and 3.5.8), and a watch from a future revision gets

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-watch-from-key-skips-permissions
+on: sim:etcd
 about: |
   A user who may read one key watches all keys from that one on, and gets the events of the others. The member
   takes the open range for a single key when it checks the permission.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-watch-from-now-gets-old-event
+on: sim:etcd
 about: |
   A watch without a start revision gets an event at the revision of its creation. The member reads that revision
   after it has registered the watch, so a write can come between the two.

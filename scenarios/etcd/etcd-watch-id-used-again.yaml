@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-watch-id-used-again
+on: sim:etcd
 about: |
   A client that reads slowly cancels a watch, and creates another with the same ID. Events that were waiting for the
   old watch are sent with the options of the new one, or as its events. 3.4.23 and 3.5.16 do this.

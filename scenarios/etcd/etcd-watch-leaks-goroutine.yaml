@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-watch-leaks-goroutine
+on: sim:etcd
 about: |
   A client stops reading a watch stream, goes on creating and canceling watches, and leaves. The goroutine that receives
   its requests stays blocked forever. Only the simulator sees goroutines. etcd pull request 18784.

@@ -1,5 +1,6 @@
 version: 2
 scenario: etcd-write-refused-by-alarm-applied
+on: sim:etcd
 about: |
   A put is refused during the NOSPACE alarm, which is then disarmed. The database stores the end of the alarm, but not
   the index of that entry. So a member applies the put again after a crash, and this time it succeeds.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-alarm
+on: sim:etcd
 about: |
   One fault while a full database raises the NOSPACE alarm, which is then disarmed.
 members: 3

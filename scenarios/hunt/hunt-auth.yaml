@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-auth
+on: sim:etcd
 about: |
   One fault while users and roles change, and authentication is enabled.
 members: 1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-backup
+on: sim:etcd
 about: |
   One fault while a member sends a backup.
 members: 1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-blocked-apply
+on: sim:etcd
 about: |
   The state machine of a member is blocked for longer than all of etcd's timeouts, while Raft goes on. Each service gets
   calls at that member whose clients wait longer than the server does.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-compaction
+on: sim:etcd
 about: |
   One fault within a compaction of the newest revision or an older one.
 vary:

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-corruption
+on: sim:etcd
 about: |
   A value in the database of a follower becomes corrupt. Despite one fault, the periodic check has to raise the CORRUPT
   alarm, which stops all writes. The operator then removes the member and disarms the alarm.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-defragmentation
+on: sim:etcd
 about: |
   One fault within the defragmentation of a member.
 members: 3

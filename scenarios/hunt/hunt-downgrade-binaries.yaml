@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-downgrade-binaries
+on: sim:etcd
 about: |
   One fault while the members get the previous minor version from `--program old=PATH`, one after the other, and are
   then upgraded again.

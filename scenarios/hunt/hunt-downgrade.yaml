@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-downgrade
+on: sim:etcd
 about: |
   One fault while a cluster validates, enables and cancels a downgrade.
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-empty-database
+on: sim:etcd
 about: |
   All keys are deleted, and that revision is compacted. Members then hash, defragment and restart a database without
   keys, despite one fault, and compare their hashes.

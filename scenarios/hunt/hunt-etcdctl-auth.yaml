@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-etcdctl-auth
+on: sim:etcd
 about: |
   etcdctl works over TLS with a password, and without one, which etcd rejects while authentication is on. Simple tokens
   expire, users and roles change, and authentication is turned off and on, while watches, keep-alives and locks run and

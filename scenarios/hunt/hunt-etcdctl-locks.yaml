@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-etcdctl-locks
+on: sim:etcd
 about: |
   Processes of etcdctl compete for a lock and in an election, and lose their sessions, while they and the members
   crash, pause and are partitioned.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-etcdctl-operations
+on: sim:etcd
 about: |
   Operators inspect, defragment, back up and mirror a cluster with etcdctl over TLS, move its leader and mistype
   commands, while members crash, pause and are partitioned.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-etcdctl-watches
+on: sim:etcd
 about: |
   Watches of etcdctl resume on other members, again and again, while keys change and the history is compacted.
 members: 3

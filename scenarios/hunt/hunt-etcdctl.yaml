@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-etcdctl
+on: sim:etcd
 about: |
   The etcdctl beside etcd reads, writes, keeps leases alive and takes locks, with a learner among its endpoints, while
   members and clients crash, pause and are partitioned.

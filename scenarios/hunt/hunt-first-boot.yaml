@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-first-boot
+on: sim:etcd
 about: |
   One fault during the first start of a cluster.
 boot: cold

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-force-new-cluster
+on: sim:etcd
 about: |
   One fault after a member has been forced into a new cluster and has been elected. Another member then joins.
 members: [n1, n2]

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-gateway
+on: sim:etcd
 about: |
   Clients use keys, watches, leases and locks through two of etcd's TCP gateways, while these and the members crash,
   pause and are partitioned.

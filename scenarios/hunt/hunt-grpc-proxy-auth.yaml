@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-grpc-proxy-auth
+on: sim:etcd
 about: |
   etcdctl works with a password, through etcd's gRPC proxy and directly. Signed tokens expire, users and roles change,
   and authentication is turned off and on, while watches, keep-alives and locks run and the proxy and the members fail.

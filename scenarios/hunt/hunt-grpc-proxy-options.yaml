@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-grpc-proxy-options
+on: sim:etcd
 about: |
   Two gRPC proxies serve TLS, with a namespace, leased keys or a resolver. etcdctl uses them for keys, watches, leases,
   locks, elections and maintenance, while the history is compacted and the proxies and members fail.

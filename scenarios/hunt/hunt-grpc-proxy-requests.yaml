@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-grpc-proxy-requests
+on: sim:etcd
 about: |
   Requests with random fields go through etcd's gRPC proxy, which translates each of them into a call of the client
   library and caches the responses to reads. The proxy crashes now and then.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-grpc-proxy-watches
+on: sim:etcd
 about: |
   Clients watch the same keys from different revisions through etcd's gRPC proxy, which coalesces their watches, while
   the proxy and the members crash, pause and are partitioned.

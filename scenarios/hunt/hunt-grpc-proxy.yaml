@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-grpc-proxy
+on: sim:etcd
 about: |
   Clients read, write, and use leases and locks through etcd's gRPC proxy, while the proxy and the members crash, pause
   and are partitioned.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-hash-check
+on: sim:etcd
 about: |
   A value in the database of a follower becomes corrupt. Despite one fault, the hash check after a compaction has to raise
   the CORRUPT alarm, which stops all writes. The operator then removes the member and disarms the alarm. etcd 3.4 lacks

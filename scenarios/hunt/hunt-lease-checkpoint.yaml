@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-lease-checkpoint
+on: sim:etcd
 about: |
   One fault while the leader writes a checkpoint of a lease, which it does every five minutes.
 members: 1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-lease
+on: sim:etcd
 about: |
   One fault while a lease with several keys is revoked or expires.
 vary:

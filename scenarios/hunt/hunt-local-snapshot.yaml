@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-local-snapshot
+on: sim:etcd
 about: |
   One fault while a member takes a snapshot and trims its log.
 vary:

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-member-add
+on: sim:etcd
 about: |
   One fault while a learner is added and joins by snapshot.
 members: [n1]

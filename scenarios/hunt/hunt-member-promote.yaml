@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-member-promote
+on: sim:etcd
 about: |
   One fault while a learner is promoted.
 leader: n1

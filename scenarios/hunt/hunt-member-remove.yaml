@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-member-remove
+on: sim:etcd
 about: |
   One fault while a follower is removed.
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-member-update
+on: sim:etcd
 about: |
   One fault while a member is given its peer URL again.
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-members-with-auth
+on: sim:etcd
 about: |
   With authentication and signed tokens, a learner is promoted and a member is removed. One fault hits either change.
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-offline-tools
+on: sim:etcd
 about: |
   etcd's own tools work on the directory of a stopped member. One fault hits the tool's files, or the next start.
 vary:

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-restart
+on: sim:etcd
 about: |
   One fault while a member shuts down after SIGTERM, or while it starts again and replays its WAL.
 vary:

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-restore
+on: sim:etcd
 about: |
   One fault during the first start from a restored backup.
 members: [n1]

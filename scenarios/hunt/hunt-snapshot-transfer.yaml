@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-snapshot-transfer
+on: sim:etcd
 about: |
   One fault while a follower that keeps serving its watchers receives and installs a snapshot.
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-transfer
+on: sim:etcd
 about: |
   One fault while the leadership is transferred, between members that use TLS.
 leader: n1

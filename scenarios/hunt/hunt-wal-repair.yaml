@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-wal-repair
+on: sim:etcd
 about: |
   A power failure tears a large record of the WAL. One fault hits the member while it starts and repairs the file.
 members: 1

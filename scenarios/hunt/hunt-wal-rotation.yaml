@@ -1,5 +1,6 @@
 version: 2
 scenario: hunt-wal-rotation
+on: sim:etcd
 about: |
   One fault while a member fills its first WAL file of 64 MB and begins the next. A power failure may tear the last
   record, which the member then repairs.

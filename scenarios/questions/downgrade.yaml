@@ -1,5 +1,6 @@
 version: 2
 scenario: downgrade
+on: sim:etcd
 about: >
   How does a cluster of etcd 3.6 return to 3.5 without losing a write? Run it with `--on sim:etcd=OLD --program
   new=NEW`.

@@ -1,5 +1,6 @@
 version: 2
 scenario: expired-certificate
+on: sim:etcd
 about: >
   What happens when the certificate of a member expires, or is rejected? Run it with `--on sim:etcd` or `--on etcd`.
 answer: >

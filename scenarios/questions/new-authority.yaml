@@ -1,5 +1,6 @@
 version: 2
 scenario: new-authority
+on: sim:etcd
 about: >
   How do I replace the CA of my certificates without an outage? Run it with `--on etcd`, or with `--on sim:etcd`,
   where only members use TLS.

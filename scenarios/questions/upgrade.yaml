@@ -1,5 +1,6 @@
 version: 2
 scenario: upgrade
+on: sim:etcd
 about: >
   What does an upgrade cost? Run it with `--on sim:etcd=OLD --program new=NEW`, or with `--on etcd=OLD`.
 answer: >

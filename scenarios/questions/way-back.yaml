@@ -1,5 +1,6 @@
 version: 2
 scenario: way-back
+on: sim:etcd
 about: >
   Is there a way back from an upgrade? Run it with `--on sim:etcd=OLD --program new=NEW`, for two minor versions such as
   3.4.23 and 3.5.30.

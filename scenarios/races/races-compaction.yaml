@@ -1,5 +1,6 @@
 version: 2
 scenario: races-compaction
+on: sim:etcd
 about: |
   Compactions in small batches overlap each other, deletions, reads of old revisions, watches that catch up, and the
   comparison of hashes.

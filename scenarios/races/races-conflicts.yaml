@@ -1,5 +1,6 @@
 version: 2
 scenario: races-conflicts
+on: sim:etcd
 about: |
   One goroutine after another is paused for just as long as conflicting requests need, and its caller may disconnect.
   With a single member and few other requests, a run has about sixty such pauses.

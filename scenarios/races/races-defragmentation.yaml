@@ -1,5 +1,6 @@
 version: 2
 scenario: races-defragmentation
+on: sim:etcd
 about: A member is defragmented concurrently with writes, reads, hashes and backups, and may then restart.
 members: 1
 flags: {heartbeat-interval: 40, election-timeout: 200}

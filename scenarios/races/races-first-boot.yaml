@@ -1,5 +1,6 @@
 version: 2
 scenario: races-first-boot
+on: sim:etcd
 about: The members of a new cluster start for the first time while clients already call them.
 vary:
   size: [1, 3]

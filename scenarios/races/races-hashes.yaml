@@ -1,5 +1,6 @@
 version: 2
 scenario: races-hashes
+on: sim:etcd
 about: |
   Members compare their hashes at each start, periodically and after each compaction, while they compact at different
   speeds. etcd 3.4 lacks the last of these checks.

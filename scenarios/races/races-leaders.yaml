@@ -1,5 +1,6 @@
 version: 2
 scenario: races-leaders
+on: sim:etcd
 about: The leader changes often, while clients write at one member and at once read at the others.
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 60, election-timeout: 300, experimental-enable-lease-checkpoint: true}

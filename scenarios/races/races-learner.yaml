@@ -1,5 +1,6 @@
 version: 2
 scenario: races-learner
+on: sim:etcd
 about: A learner joins a single member and is promoted. Both restart, and then one is forced into a new cluster.
 members: [n1]
 flags: {snapshot-count: 12, experimental-snapshot-catchup-entries: 2, election-timeout: 500}

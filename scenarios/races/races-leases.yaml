@@ -1,5 +1,6 @@
 version: 2
 scenario: races-leases
+on: sim:etcd
 about: Leases are granted, renewed and revoked, and expire with their locks, while the leader changes.
 members: [n1, n2, n3]
 leader: n1

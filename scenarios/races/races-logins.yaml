@@ -1,5 +1,6 @@
 version: 2
 scenario: races-logins
+on: sim:etcd
 about: Users authenticate, and their roles and passwords change, while a follower installs a snapshot and restarts.
 members: [n1, n2, n3]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: races-membership
+on: sim:etcd
 about: Members join by snapshot, are promoted, updated and removed, and hand over the leadership.
 members: 3
 flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 2}

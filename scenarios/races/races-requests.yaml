@@ -1,5 +1,6 @@
 version: 2
 scenario: races-requests
+on: sim:etcd
 about: |
   Requests overlap on one member, and some clients cancel theirs immediately. The member may crash, and apply the end
   of its log again.

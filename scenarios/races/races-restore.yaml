@@ -1,5 +1,6 @@
 version: 2
 scenario: races-restore
+on: sim:etcd
 about: A backup is taken under load, all members are lost, and a new cluster starts from the backup.
 members: 3
 load:

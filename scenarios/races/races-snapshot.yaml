@@ -1,5 +1,6 @@
 version: 2
 scenario: races-snapshot
+on: sim:etcd
 about: |
   A follower that keeps serving installs two snapshots and restarts, while members are compacted and
   defragmented.

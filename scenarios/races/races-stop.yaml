@@ -1,5 +1,6 @@
 version: 2
 scenario: races-stop
+on: sim:etcd
 about: |
   A member gets SIGTERM amid requests, streams, compactions and a defragmentation, and again while it starts.
 vary:

@@ -1,5 +1,6 @@
 version: 2
 scenario: races-upgrade
+on: sim:etcd
 about: |
   The members are stopped one after the other under load. In the case `new` they return with the binary
   from `--program new=PATH`.

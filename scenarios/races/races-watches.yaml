@@ -1,5 +1,6 @@
 version: 2
 scenario: races-watches
+on: sim:etcd
 about: |
   Watches of one member are created, fall behind, catch up and are canceled, concurrently with large revisions,
   compactions and progress notifications.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-interrupted-apply
+on: sim:etcd
 about: |
   Members stall in their state machine while they apply an entry, commit their database meanwhile, and crash.
 weight: 2

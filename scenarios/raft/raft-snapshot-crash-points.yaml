@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-snapshot-crash-points
+on: sim:etcd
 about: |
   A follower crashes at the first fsync after a snapshot has arrived, in the next attempt at the second, and so on. It has
   to restart from each state in which the installation can leave its files.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-storm-failpoints
+on: sim:etcd
 about: |
   Pauses and crashes inside etcd's functions for the log, snapshots and applying, among other faults.
 members: 3

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-storm-tls
+on: sim:etcd
 about: |
   Short faults that are aimed at the steps of Raft, and single lost messages, with TLS among the members and for etcdctl,
   which reads, writes and watches. Each new connection needs a handshake.

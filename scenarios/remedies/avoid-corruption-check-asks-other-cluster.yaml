@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-corruption-check-asks-other-cluster
+on: sim:etcd
 about: Stop all old members before a restore.
 members: [n1, n2, n3]
 leader: n1

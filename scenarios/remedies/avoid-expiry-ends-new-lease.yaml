@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-expiry-ends-new-lease
+on: sim:etcd
 about: Never use the ID of a lease again.
 members: [n1, n2, n3]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-false-corrupt-alarm
+on: sim:etcd
 about: Keep one key that is never deleted.
 members: [n1, n2, n3]
 leader: n1

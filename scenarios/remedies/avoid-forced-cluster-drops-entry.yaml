@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-forced-cluster-drops-entry
+on: sim:etcd
 about: Restore a backup of the survivor instead of forcing it.
 members: [n1, n2]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-join-waits-for-version
+on: sim:etcd
 about: Add and start one member at a time.
 members: [n1, n2, n3]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-keys-only-omits-lease
+on: sim:etcd
 about: Read without keys_only if you need the lease.
 members: [n1]
 timeline:

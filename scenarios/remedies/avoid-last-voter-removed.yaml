@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-last-voter-removed
+on: sim:etcd
 about: Leave --strict-reconfig-check on.
 members: [n1]
 flags: {strict-reconfig-check: true}

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-lost-log-panics
+on: sim:etcd
 about: Remove a member that has lost its data, and add an empty one.
 members: [n1, n2, n3]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-negative-watch-drops-events
+on: sim:etcd
 about: Watch from revision 0 instead of -1.
 members: [n1]
 timeline:

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-no-leader-with-quorum
+on: sim:etcd
 about: Set --pre-vote=true.
 members: {n1: , n2: , n3: {flags: {election-timeout: 400, heartbeat-interval: 40}}}
 leader: n1

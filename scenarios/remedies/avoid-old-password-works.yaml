@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-old-password-works
+on: sim:etcd
 about: Wait a second before you rely on a changed password.
 members: [n1]
 flags: {bcrypt-cost: 4}

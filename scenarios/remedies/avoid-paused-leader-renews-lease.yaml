@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-paused-leader-renews-lease
+on: sim:etcd
 about: Kill a frozen leader instead of resuming it, once the others have elected a new one.
 members: [n1, n2, n3]
 leader: n1

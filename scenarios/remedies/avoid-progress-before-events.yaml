@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-progress-before-events
+on: sim:etcd
 about: Request progress only after a watch has caught up.
 members: [n1]
 timeline:

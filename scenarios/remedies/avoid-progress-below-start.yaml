@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-progress-below-start
+on: sim:etcd
 about: Do not watch from a revision that the member has not reached.
 members: [n1]
 timeline:

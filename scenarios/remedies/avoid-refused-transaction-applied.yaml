@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-refused-transaction-applied
+on: sim:etcd
 about: Read old revisions outside of transactions that write.
 members: [n1, n2, n3]
 timeline:

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-renewed-lease-ends
+on: sim:etcd
 about: Once the others have replaced a leader whose disk stalls, kill it before the disk recovers.
 members: [n1, n2, n3]
 leader: n1

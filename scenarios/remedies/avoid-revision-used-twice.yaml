@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-revision-used-twice
+on: sim:etcd
 about: Compact below the newest revision.
 members: [n1]
 timeline:

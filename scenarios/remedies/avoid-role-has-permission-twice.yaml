@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-role-has-permission-twice
+on: sim:etcd
 about: Revoke a permission before you grant it again.
 members: [n1]
 timeline:

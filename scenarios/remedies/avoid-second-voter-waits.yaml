@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-second-voter-waits
+on: sim:etcd
 about: Add the member with --learner, and promote it when it runs.
 members: [n1]
 load: {endpoints: [n1], mix: {put: 1}, rate: 2/s}

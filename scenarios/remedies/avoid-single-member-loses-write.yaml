@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-single-member-loses-write
+on: sim:etcd
 about: Run three members.
 members: [n1, n2, n3]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-stale-read
+on: sim:etcd
 about: Read in a transaction that also writes, so that it goes through the log.
 members: [n1, n2, n3]
 leader: n1

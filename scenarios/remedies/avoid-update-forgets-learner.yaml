@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-update-forgets-learner
+on: sim:etcd
 about: Remove a learner and add it again instead of updating it.
 members: [n1, n2, n3]
 leader: n1

@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-watch-id-used-again
+on: sim:etcd
 about: Never use the ID of a watch again on its stream.
 members: [n1, n2, n3]
 leader: n1

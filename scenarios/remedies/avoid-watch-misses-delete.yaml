@@ -1,5 +1,6 @@
 version: 2
 scenario: avoid-watch-misses-delete
+on: sim:etcd
 about: Compact only below the revisions from which clients still watch.
 members: [n1]
 timeline:

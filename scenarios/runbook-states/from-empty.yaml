@@ -1,5 +1,6 @@
 version: 2
 scenario: from-empty
+on: sim:etcd
 about: |
   A runbook has to create the cluster. No machine has settings or data, and no etcd runs.
 members: [n1, n2, n3]

@@ -1,5 +1,6 @@
 version: 2
 scenario: from-full-quota
+on: sim:etcd
 about: |
   A runbook has to free space. Old revisions of one key have filled the quota of 2 MiB, and the alarm NOSPACE is
   active.

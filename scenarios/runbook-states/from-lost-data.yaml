@@ -1,5 +1,6 @@
 version: 2
 scenario: from-lost-data
+on: sim:etcd
 about: |
   A runbook has to restore the cluster. All machines are reachable and have their settings, but their data is gone and
   their etcd is down. Every machine, and that of the operator, has a backup in /var/backups/etcd.db.

@@ -1,5 +1,6 @@
 version: 2
 scenario: from-lost-machine
+on: sim:etcd
 about: |
   A runbook has to replace a member whose machine is gone. Nothing reaches n3 any more, and there is a spare.
 members: [n1, n2, n3]

@@ -1,5 +1,6 @@
 version: 2
 scenario: from-lost-member
+on: sim:etcd
 about: |
   A runbook has to replace a member that has lost its data. The machine of n3 is reachable and has its settings,
   but its etcd is down.

@@ -1,5 +1,6 @@
 version: 2
 scenario: from-lost-quorum
+on: sim:etcd
 about: |
   A runbook has to regain the quorum. Only n1 runs, with all data. The other machines are reachable and have their
   settings, but their data is gone and their etcd is down. Every machine has an older backup in /var/backups/etcd.db.

@@ -1,5 +1,6 @@
 version: 2
 scenario: from-stall
+on: sim:etcd
 about: |
   A runbook has to end the two-member stall. The only member n1 has added n2 as a voter, which has no settings and
   has never started.

@@ -1,5 +1,6 @@
 version: 2
 scenario: pods-first-start
+on: sim:etcd
 about: |
   Three pods start for the first time: together, with one of them late, or with one that is killed, deleted or cut off
   while it starts.

@@ -1,5 +1,6 @@
 version: 2
 scenario: pods-grow
+on: sim:etcd
 about: |
   The StatefulSet grows by two pods, from one or three: in turn, at once, or with a new pod that crashes as soon as its etcd
   runs. The old pods then restart in turn, from the highest ordinal down.

@@ -1,5 +1,6 @@
 version: 2
 scenario: pods-lost-volume
+on: sim:etcd
 about: |
   The first or the last pod comes back with an empty volume, after its deletion or the loss of its machine. Meanwhile it
   may be cut off, or crash at the first change of the membership or as soon as its etcd runs.

@@ -1,5 +1,6 @@
 version: 2
 scenario: pods-random
+on: sim:etcd
 about: Pods are deleted in turn, while random crashes, power failures and network faults hit them.
 pods: {domain: etcd.default.svc.cluster.local}
 members: [etcd-0, etcd-1, etcd-2]

@@ -1,5 +1,6 @@
 version: 2
 scenario: pods-restart
+on: sim:etcd
 about: |
   Pods restart with their volumes: one, all in turn or all at once, by deletion, a crash or a power failure. Some restarts
   meet a second fault: the pod is cut off or loses its power while it stops, it is deleted again while it starts, or

@@ -1,5 +1,6 @@
 version: 2
 scenario: pods-shrink
+on: sim:etcd
 about: |
   The StatefulSet shrinks by two pods, to one or three: in turn or at once. The other pods then restart in turn, or it grows
   again, and the new pods find the volumes of the old ones.

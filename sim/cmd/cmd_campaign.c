@@ -15,6 +15,7 @@
 #include "common_options.h"
 #include "inputs/campaign_command.h"
 #include "inputs/installed.h"
+#include "inputs/platform_choice.h"
 #include "known_option.h"
 
 #define BRIEF_PROGRESS_NS (10 * MIN_NS)
@@ -26,16 +27,19 @@ static int take_unreached(void *into, const char *value, struct messages *messag
     return list_option_read(value, &c->unreached, messages);
 }
 
-static void tell_ci(const struct campaign_command *running, const struct campaign *c,
-                    struct mem *mem)
+/* Returns the annotations, which are printed after the summary. */
+static struct annotations write_ci_reports(const struct campaign_command *running,
+                                           struct campaign *c, struct mem *mem)
 {
     struct annotations annotations = {
         .directory = cmd_directory(), .github.mem = mem, .gitlab.mem = mem};
     struct buf suite = {.mem = mem};
     campaign_junit(c, &suite);
     annotations_add_campaign(&annotations, c);
-    print_annotations(&running->reports, &annotations, running->json);
-    (void)ci_reports_write(&running->reports, &suite, &annotations, cmd_messages());
+    if (ci_reports_write(&running->reports, &suite, &annotations, cmd_messages()) != 0) {
+        campaign_note_output_error(c);
+    }
+    return annotations;
 }
 
 static void run_baseline(struct campaign_command *running, struct campaign *c, struct mem *mem)
@@ -175,12 +179,14 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     }
     if (tables != NULL && each_call_end(tables, &out) != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&out));
+        campaign_note_output_error(c);
     }
+    const struct annotations annotations = write_ci_reports(running, c, mem);
     tell_summary(running, c, tables, mem);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
     }
-    tell_ci(running, c, mem);
+    print_annotations(&running->reports, &annotations, running->json);
     return campaign_exit(c);
 }
 
@@ -219,7 +225,10 @@ static int run(const struct command *command, int count, char **words)
     int paths = app_options_parse(command, &running, &running.platforms.given.apps, count, words);
     const int64_t interval_ns = running.brief ? BRIEF_PROGRESS_NS : 0;
     running.meter = progress_meter_new(interval_ns, interval_ns, mem);
-    int err = paths >= 0 ? campaign_command_open(&running, mem, cmd_messages()) : ERR_USAGE;
+    int err = paths >= 0
+                  ? platforms_follow_operands(&running.platforms, paths, words, mem, cmd_messages())
+                  : ERR_USAGE;
+    err = err == 0 ? campaign_command_open(&running, mem, cmd_messages()) : err;
     err = err == 0 ? check_options(command, &running) : err;
     if (err == 0) {
         running.line.options.repeats_open_failures = true;
@@ -260,8 +269,7 @@ static const struct option options[] = {
      .text = "add the runs to this results file: a summary of each pass, and the first 5 failures "
              "per fingerprint in full. Failures that are still open in the file run again, also "
              "with fresh seeds, and count until enough of those pass. If the disk fills up, later "
-             "runs are not saved; this is "
-             "reported on stderr and does not change the exit code"},
+             "runs are not saved, and a campaign without a failure exits with code 2"},
     KNOWN_OPTION(struct campaign_command, known, "campaign"),
     {.name = "--each-call",
      .at = offsetof(struct campaign_command, each_call.is_given),
@@ -347,13 +355,15 @@ const struct command command_campaign = {
     .text = "Runs every scenario with every seed in parallel, and groups the failures by\n"
             "fingerprint. Directories are searched recursively for .yaml and .yml files. One\n"
             "run in a hundred is repeated to detect nondeterminism. The worst verdict sets\n"
-            "the exit code. A scenario is listed as not run if the platform does not support\n"
-            "it, or if a binary that it needs is not given. A command after `--` runs\n"
-            "alongside each scenario. The shipped directory `raft` searches for consensus\n"
-            "bugs. `hunt` includes it, and also searches the rest of etcd.",
+            "the exit code. A command after `--` runs alongside each scenario. The shipped\n"
+            "directory `raft` searches for consensus bugs. `hunt` includes it, and also\n"
+            "searches the rest of etcd.\n\n"
+            "Without --on, all scenarios run on the platform that some of them state with `on`.\n"
+            "A scenario that cannot run there makes the campaign undecided. If it only came\n"
+            "with a shipped directory, it is listed as not run.",
     .options = options,
     .exits = exits_of_verdicts,
-    .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
+    .examples = "quorate campaign my-scenarios --seeds 1..100 --db night.db --junit night.xml\n"
                 "quorate campaign ordinary --on sim:etcd --config-file etcd.yml --seeds 1..200\n"
                 "quorate campaign service --each-call --app service=./app --holds watch=/jobs/\n"
                 "quorate campaign chart-basics --on sim:etcd --manifest etcd.yaml\n"

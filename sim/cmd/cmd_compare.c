@@ -7,6 +7,7 @@
 #include "campaign_line.h"
 #include "common_options.h"
 #include "comparison/comparison_command.h"
+#include "inputs/platform_choice.h"
 
 static int take_during(void *into, const char *value, struct messages *messages)
 {
@@ -45,7 +46,7 @@ static int go(struct comparison_command *c, int count, char **paths)
     }
     (void)fflush(stdout);
     bool written = c->dir == NULL || comparison_command_write_files(c, buf_cstr(&notes)) == 0;
-    return written || code != EXIT_PASS ? code : EXIT_INVALID;
+    return (written && !c->has_output_error) || code != EXIT_PASS ? code : EXIT_INVALID;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -56,7 +57,9 @@ static int run(const struct command *command, int count, char **words)
     c.meter = progress_meter_new(0, 0, c.mem);
     int code = EXIT_INVALID;
     int paths = app_options_parse(command, &c, &c.platforms.given.apps, count, words);
-    if (paths >= 0 && platforms_open(&c.platforms, PLATFORMS_MAX, c.mem, cmd_messages()) == 0) {
+    if (paths >= 0 &&
+        platforms_follow_operands(&c.platforms, paths, words, c.mem, cmd_messages()) == 0 &&
+        platforms_open(&c.platforms, PLATFORMS_MAX, c.mem, cmd_messages()) == 0) {
         code = go(&c, paths, words);
     }
     for (size_t i = 0; i < PLATFORMS_MAX; i++) {

@@ -10,6 +10,9 @@
 #include "scenario/printed_command.h"
 #include "shipped/shipped.h"
 
+#define PLATFORM_LINE \
+    "on: sim:etcd    # simulates the etcd in your PATH; `sim` is the built-in server\n"
+
 static const char body[] =
     "about: The leader crashes while clients read and write. Writes pause for one election.\n"
     "\n"
@@ -17,7 +20,7 @@ static const char body[] =
     "# leader: n1                               # the leader at 0s; default: random\n"
     "# sites: {east: [n1, n2], west: [n3]}      # faults can hit a whole site\n"
     "# round-trip: {east <-> west: 80ms}\n"
-    "# tls: true                                # needs --on sim:etcd\n"
+    "# tls: true\n"
     "flags: {election-timeout: 1000, heartbeat-interval: 100}    # etcd's; also "
     "quota-backend-bytes: 2MB\n"
     "\n"
@@ -71,7 +74,8 @@ static const char body[] =
     "step.\n"
     "expect:\n"
     "  - {during: 0s .. outage, latency: {app: {p99: \"<= 500ms\"}}}    # or p50, max\n"
-    "  - {at: end, longest-write-outage: \"<= 10s\", served: \">= 99%\", keys: {color: blue}}\n"
+    "  - {at: end, longest-write-outage: \"<= 10s\", served: {app: \">= 99%\"}, keys: {color: "
+    "blue}}\n"
     "  # - {during: 1s .. 4s, writes: must, linearizable-reads: must}    # or cannot\n"
     "  # - {at: end, elections: \"<= 5\", time-without-leader: \"<= 9s\", voters: 3}\n"
     "  # - {at: end, lost: 0, losses: {owner: 0}}    # of a lease or lock; a watch has "
@@ -99,8 +103,8 @@ static int create(const char *given, bool is_service, struct mem *mem)
         cmd_say(stderr, "quorate: " SCENARIO_NAME_RULE "\n");
         return EXIT_INVALID;
     }
-    buf_printf(&text, "version: 2\nscenario: \"%.*s\"\n%s", (int)name.len, (const char *)name.ptr,
-               is_service ? service_body() : body);
+    buf_printf(&text, "version: 2\nscenario: \"%.*s\"\n" PLATFORM_LINE "%s", (int)name.len,
+               (const char *)name.ptr, is_service ? service_body() : body);
     struct buf why = {.mem = mem};
     int err = outfile_write(path, OUTFILE_NEW, buf_slice(&text), &why);
     if (err != 0) {
@@ -110,8 +114,7 @@ static int create(const char *given, bool is_service, struct mem *mem)
         printed_command_write(
             &(struct printed_command){.verb = "campaign",
                                       .scenario = path,
-                                      .options =
-                                          " --on sim:etcd --seeds 1..20 --app service=COMMAND"},
+                                      .options = " --seeds 1..20 --app service=COMMAND"},
             &said);
     } else {
         buf_printf(&said, "wrote %s; run it with: ", buf_cstr(&word));

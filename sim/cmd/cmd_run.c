@@ -19,6 +19,7 @@
 #include "common_options.h"
 #include "comparison/disagreements.h"
 #include "inputs/installed.h"
+#include "inputs/platform_choice.h"
 #include "journal/journal.h"
 #include "known_option.h"
 #include "manifest/pod_fit.h"
@@ -29,7 +30,6 @@
 #include "replay/twice.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
-#include "scenario/needs.h"
 
 #define FAILURES   "quorate-failures"
 #define COLUMNS    100
@@ -482,18 +482,10 @@ static int run_platforms(struct running *c)
     return worst;
 }
 
-/* Returns false if the run has what the scenario needs, on one of its platforms. */
-static bool warn_of_needs(const struct running *c, const struct scenario *s)
+/* True if the built-in server runs, and --on has not asked for it. */
+static bool is_built_in_by_default(const struct running *c)
 {
-    struct buf why = {.mem = c->mem};
-    for (size_t i = 0; i < c->platforms.count; i++) {
-        buf_clear(&why);
-        if (needs_are_met(s, c->platforms.targets[i], &c->platforms.given.apps, &why)) {
-            return false;
-        }
-    }
-    cmd_warn("%s", buf_cstr(&why));
-    return true;
+    return c->platforms.targets[0] == NULL && !platforms_are_named(&c->platforms);
 }
 
 /* Runs all cases, or the one that was chosen. Returns the exit code of the worst verdict. */
@@ -501,7 +493,6 @@ static int run_cases(struct running *c, struct scenario *first)
 {
     int worst = EXIT_PASS;
     bool found = false;
-    bool has_warned = c->part.asked;
     uint64_t used = 0;
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
@@ -515,15 +506,12 @@ static int run_cases(struct running *c, struct scenario *first)
                                       &why) != 0) {
             return EXIT_UNDECIDED;
         }
-        if (chosen && !has_warned) {
-            has_warned = warn_of_needs(c, s);
-        }
         used |= app_options_used(&c->platforms.given.apps, s);
         count++;
     }
     app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT64_MAX : used, cmd_messages());
-    c->folds = count > CASES_TOLD && c->platforms.given.on == NULL && c->only == NULL &&
-               !c->story && !c->trace && !c->json;
+    c->folds = count > CASES_TOLD && is_built_in_by_default(c) && c->only == NULL && !c->story &&
+               !c->trace && !c->json;
     c->runs_left = (c->only != NULL ? 1 : count) * c->platforms.count;
     c->several = count > 1 && c->only == NULL && !c->json && !c->trace;
     for (struct scenario *s = first; s != NULL; s = s->next) {
@@ -547,8 +535,11 @@ static int run_cases(struct running *c, struct scenario *first)
     return worst;
 }
 
-static int open_platforms(struct running *c)
+static int open_platforms(struct running *c, const struct scenario *s)
 {
+    if (platforms_follow_scenario(&c->platforms, s, c->mem, cmd_messages()) != 0) {
+        return ERR_USAGE;
+    }
     c->platforms.is_quiet = c->part.asked;
     int err =
         platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem, cmd_messages());
@@ -598,16 +589,18 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&found, c.mem);
     buf_init(&text, c.mem);
     buf_init(&mistakes, c.mem);
-    if (open_platforms(&c) != 0 || installed_find_file(c.path, &found, cmd_messages()) != 0) {
+    if (installed_find_file(c.path, &found, cmd_messages()) != 0) {
         goto out;
     }
     c.path = buf_cstr(&found);
     if (user_file_read(c.path, SCENARIO_BYTES_MAX, &text, cmd_messages()) != 0) {
         goto out;
     }
-    if (scenario_parse(buf_slice(&text), c.path, &cases, &mistakes, &wrong) == 0 &&
-        c.platforms.given.on == NULL) {
-        wrong = run_check_warm_up(cases, &mistakes);
+    if (scenario_parse(buf_slice(&text), c.path, &cases, &mistakes, &wrong) == 0) {
+        if (open_platforms(&c, cases) != 0) {
+            goto out;
+        }
+        wrong = is_built_in_by_default(&c) ? run_check_warm_up(cases, &mistakes) : 0;
     }
     if (cases == NULL || wrong > 0) {
         cmd_say(stderr, "%s%zu error%s; nothing was run\n", buf_cstr(&mistakes), wrong,

@@ -4,6 +4,7 @@
 #include "cmd.h"
 #include "command.h"
 #include "common_options.h"
+#include "inputs/platform_choice.h"
 #include "known_option.h"
 #include "runbook/runbook_command.h"
 #include "runbook/runbook_states.h"
@@ -36,7 +37,9 @@ static int run(const struct command *command, int count, char **words)
     runbook_command_init(&c, BUILD_ID, mem_pool_mem(pool), cmd_messages());
     c.meter = progress_meter_new(0, 0, c.mem);
     const int named = app_options_parse(command, &c, &c.platforms.given.apps, count, words);
-    int err = named >= 0 ? runbook_command_open(&c) : ERR_USAGE;
+    int err = named >= 0 ? platforms_follow_operands(&c.platforms, named, words, c.mem, c.messages)
+                         : ERR_USAGE;
+    err = err == 0 ? runbook_command_open(&c) : err;
     err = err == 0 ? runbook_command_load(&c, named > 0 ? words[0] : NULL) : err;
     err = err == 0 ? runbook_command_run(&c) : err;
     const int error_code = err == ERR_CANCELED ? verdict_exit(VERDICT_UNFINISHED) : EXIT_INVALID;

@@ -12,8 +12,10 @@
 #include "inputs/command_warnings.h"
 #include "inputs/installed.h"
 #include "inputs/limit_warnings.h"
+#include "inputs/platform_choice.h"
 #include "inputs/platforms.h"
 #include "runner/runner.h"
+#include "scenario/stated_platform.h"
 #include "scenario_list.h"
 
 /* Returns the number of refusals that no other case has had. */
@@ -26,7 +28,31 @@ static size_t add_refusals(const struct target *target, const struct scenario *s
     return count > 0 && text_add_once(out, buf_cstr(&lines)) ? count : 0;
 }
 
-static int check(const char *name, const struct platforms *platforms)
+/* The platforms against which files are checked. */
+struct check_platforms {
+    struct platforms named;  /* by --on; `given` has the options */
+    struct platforms stated; /* by the last file with `on`; opening one starts its binary */
+};
+
+/* Returns NULL after a message. A platform that only --on can select is not checked without it. */
+static const struct platforms *platforms_for(struct check_platforms *all, const struct scenario *s)
+{
+    if (s == NULL || s->on.name == NULL || platforms_are_named(&all->named) ||
+        platform_needs_option(s->on.name)) {
+        return &all->named;
+    }
+    if (all->stated.count == 0 || stated_platform_differs(s, all->stated.given.on)) {
+        all->stated = all->named;
+        if (platforms_follow_scenario(&all->stated, s, option_memory(), cmd_messages()) != 0 ||
+            platforms_open(&all->stated, 1, option_memory(), cmd_messages()) != 0) {
+            all->stated.count = 0;
+            return NULL;
+        }
+    }
+    return &all->stated;
+}
+
+static int check(const char *name, struct check_platforms *all)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
     struct buf found;
@@ -47,6 +73,10 @@ static int check(const char *name, const struct platforms *platforms)
         goto out;
     }
     int err = scenario_parse(buf_slice(&text), path, &s, &mistakes, &count);
+    const struct platforms *platforms = platforms_for(all, s);
+    if (platforms == NULL) {
+        goto out;
+    }
     for (const struct scenario *one = s; one != NULL; one = one->next) {
         count += run_check_flags(one, &mistakes);
         for (size_t i = 0; i < platforms->count; i++) {
@@ -72,16 +102,16 @@ out:
 
 static int run_check(const struct command *command, int count, char **words)
 {
-    struct platforms platforms = {0};
-    int files = command_parse(command, &platforms, count, words);
+    struct check_platforms all = {0};
+    int files = command_parse(command, &all.named, count, words);
     if (files < 0 ||
-        (platforms.given.on != NULL &&
-         platforms_open(&platforms, PLATFORMS_MAX, option_memory(), cmd_messages()) != 0)) {
+        (platforms_are_named(&all.named) &&
+         platforms_open(&all.named, PLATFORMS_MAX, option_memory(), cmd_messages()) != 0)) {
         return EXIT_INVALID;
     }
     int worst = EXIT_PASS;
     for (int i = 0; i < files; i++) {
-        int code = check(words[i], &platforms);
+        int code = check(words[i], &all);
         worst = code != EXIT_PASS ? code : worst;
     }
     return worst;
@@ -124,13 +154,13 @@ static const struct option check_options[] = {
      .list = true,
      .is_input = true,
      .at = offsetof(struct platforms, given),
-     .text = "also report what this platform cannot run"},
+     .text = "also report what this platform cannot run (default: the scenario's `on`)"},
     {.name = "--program",
      .value = "NAME=PATH",
      .list = true,
      .is_input = true,
      .at = offsetof(struct platforms, given),
-     .text = "with --on, a server binary that steps name with `program`"},
+     .text = "a server binary that steps name with `program`"},
     {.name = NULL}};
 
 const struct command command_scenario_check = {

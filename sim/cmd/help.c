@@ -25,7 +25,7 @@ static const char about[] =
     "--on sim:etcd, it runs your unmodified etcd under deterministic simulation, so a\n"
     "scenario file and a seed reproduce a run exactly. With --on sim:store=DRIVER, it\n"
     "runs another Raft store, such as NATS or your own, through a small driver.\n"
-    "Without --on, scenarios run on quorated, the built-in Raft server.\n"
+    "Without --on or the key `on`, a scenario runs on quorated, the built-in server.\n"
     "To get started: quorate run leader-crash --on sim:etcd";
 
 static const struct {

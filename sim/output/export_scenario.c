@@ -275,6 +275,7 @@ void output_scenario(const struct journal *journal, const char *build, bool copi
     if (!copies_flags && journal->options.target != NULL) {
         remove_option_flags(journal, &s, mem);
     }
+    s.on.name = platform_names[target_platform(journal->options.target)];
     s.needs = needs_of_recording(&s, journal->options.target, &journal->options.apps);
     scenario_write(&s, fired_ns, out);
     mem_pool_free(pool);

@@ -331,7 +331,9 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
     output_etcd_note(differences, out);
     struct printed_command command =
         printed_command_of_run(s, &journal->options.seed, NULL, &journal->options.apps);
-    command.options = " --on sim:etcd";
+    struct run_inputs inputs = run_inputs_of(NULL, &journal->options.apps, s, journal->mem);
+    inputs.on = platform_names[ON_SIM_ETCD];
+    command.inputs = &inputs;
     printed_command_write(&command, out);
     buf_add_str(out, "\n");
 }

@@ -8,6 +8,7 @@ static const struct {
     const char *advice;
 } hints[] = {
     {MAP_SCENARIO, " latency ", "for the RTT between `sites`, write round-trip: 80ms"},
+    {MAP_SCENARIO, " platform server ", "write on: sim:etcd"},
     {MAP_SCENARIO, " app application ", "write apps: {worker: {instances: 3}}"},
     {MAP_APPLICATION, " command cmd run exec program args image ",
      "a scenario never names a binary; pass it on the command line, as --app NAME=COMMAND"},

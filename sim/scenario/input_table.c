@@ -96,7 +96,8 @@ static const struct run_input rows[] = {
      .key = "platform",
      .trust = TRUSTED_IN_SIMULATOR,
      .may_begin = begins_anything,
-     .help = "the platform (default: sim; for `runbook`, sim:etcd). sim simulates the built-in "
+     .help = "the platform (default: the scenario's `on`, or else sim; for `runbook`, sim:etcd). "
+             "sim simulates the built-in "
              "server; sim:etcd and "
              "sim:quorated simulate an unmodified binary; etcd and quorated run real processes. "
              "=PATH selects the binary, as in sim:etcd=/opt/etcd/etcd. sim:store=DRIVER simulates "

@@ -66,10 +66,10 @@ static void read_inputs(struct parser *p, void *into, const struct tree *t)
 }
 
 static const struct key_rule needs_keys[] = {
-    {"platform", read_platforms, "needed-platform | [needed-platform]",
-     "Platforms of which a campaign has to use one; default: any"},
+    {"platform", read_platforms, "platform | [platform]",
+     "Platforms of which a run has to use one; default: any"},
     {"options", read_inputs, "needed-option | [needed-option]",
-     "Options that a campaign has to be given, where `command` is that after `--`; default: none"},
+     "Options that a run has to be given, where `command` is that after `--`; default: none"},
 };
 
 /* Release 0.11.0 wrote the platform of each recorded run, as a list of one. write_needs writes a
@@ -100,7 +100,7 @@ void needs_read(struct parser *p, void *into, const struct tree *t)
 
 void needs_schema(struct json *j)
 {
-    schema_words(j, "needed-platform", platform_names, PLATFORM_KINDS);
+    schema_words(j, "platform", platform_names, PLATFORM_KINDS);
     schema_words(j, "needed-option", input_names, NEEDED_INPUTS);
     SCHEMA_TABLE(j, "needs", "", needs_keys);
 }
@@ -166,7 +166,7 @@ bool needs_are_met(const struct scenario *s, const struct target *target,
     if (missing == 0 && !is_elsewhere) {
         return true;
     }
-    buf_printf(why, "%s:%d:%d: this scenario needs ", s->path, needs->at.line, needs->at.column);
+    buf_add_str(why, "this scenario needs ");
     write_set(missing, input_options, NEEDED_INPUTS, " and ", why);
     if (is_elsewhere) {
         buf_add_str(why, missing != 0 ? " and --on " : "--on ");

@@ -196,10 +196,10 @@ static void read_leader(struct parser *p, const struct tree *t)
 }
 
 /* Replaces ${…} in the values of all keys except the lists whose items may have `if`. Those are
- * expanded when they are read. */
+ * expanded when they are read. `on` is the same for all cases. */
 static const struct tree *expand_root(struct expansion *e, const struct tree *root)
 {
-    static const char *const apart[] = {"vary", "timeline", "expect", "reaches"};
+    static const char *const apart[] = {"vary", "timeline", "expect", "reaches", "on"};
     struct tree *out = mem_zalloc(e->p->mem, 1, sizeof(*out));
     *out = *root;
     out->items = mem_zalloc(e->p->mem, root->count + 1, sizeof(out->items[0]));
@@ -275,6 +275,9 @@ static const struct key_rule root_keys[] = {
     {"version", read_version, "1..2", "Version of the scenario format; 1 means the same as 2"},
     {"scenario", read_name, "text",
      "Name of the scenario, used in run IDs and file names; one word"},
+    {"on", read_later, "platform",
+     "Platform that the scenario tests, unless --on or a suite names another; default: sim, the "
+     "built-in server"},
     {"about", read_about, "text", "Description of what the scenario tests"},
     {"answer", read_answer, "text", "Answer to the question in `about`, printed with the outcome"},
     {"symptoms", read_symptoms, "texts",
@@ -346,8 +349,7 @@ static const struct key_rule root_keys[] = {
      "Enables TLS for peer and client traffic, or with members only for peer traffic"},
     {"repeat", read_repeat, NULL, NULL},
     {"from", origin_read, "from", "Origin of a scenario that `record` or `shrink` wrote"},
-    {"needs", needs_read, "needs",
-     "Platform and options without which no campaign of the scenario passes"},
+    {"needs", needs_read, "needs", "Platform and options without which the scenario is undecided"},
     {"data", data_read, "data", "Data to preload into each member's database; default: none"},
     {"checkpoint", read_later, "checkpoint",
      "Groups of seeds share the start of a run; default: seeds are independent"},
@@ -386,6 +388,9 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     }
     if (tree_get(root, "scenario") == NULL) {
         diagnostic_add(p->m, top, "`scenario` is missing: the scenario's name");
+    }
+    if (tree_get(root, "on") != NULL) {
+        stated_platform_read(p, tree_get(root, "on"));
     }
     if (members == NULL) {
         diagnostic_add(p->m, top, "`members` is missing: a list of names, or a map");

@@ -418,6 +418,9 @@ void step_expect_read(struct parser *p, struct step_expect *e, const struct tree
                       enum action_kind action);
 void expects_read(struct parser *p, struct expansion *e, const struct tree *t);
 
+/* stated_platform.c; to be called after `needs` was read */
+void stated_platform_read(struct parser *p, const struct tree *t);
+
 /* needs.c */
 void needs_read(struct parser *p, void *into, const struct tree *t);
 

@@ -1,6 +1,7 @@
 #include "scenario/printed_command.h"
 
 #include "base/text.h"
+#include "scenario/stated_platform.h"
 #include "shipped/shipped.h"
 
 static const char *working_directory;
@@ -38,6 +39,11 @@ static struct run_inputs inputs_of(const struct printed_command *command, struct
         return *command->inputs;
     }
     struct run_inputs inputs = run_inputs_of(command->target, command->apps, command->s, mem);
+    const char *built_in = platform_names[ON_BUILT_IN];
+    const bool reads_file = command->scenario != NULL && command->s != NULL;
+    if (command->target == NULL && reads_file && stated_platform_differs(command->s, built_in)) {
+        inputs.on = built_in;
+    }
     inputs.until_ns = command->until_ns;
     inputs.events_limit = command->events_limit;
     inputs.known = command->known;

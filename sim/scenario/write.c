@@ -555,6 +555,9 @@ static void write_before_steps(const struct scenario *s, struct buf *out)
 {
     size_t placed = s->listed_count;
     buf_printf(out, "version: %d\nscenario: %s\n", SCENARIO_VERSION, s->name);
+    if (s->on.name != NULL) {
+        buf_printf(out, "on: %s\n", s->on.name);
+    }
     if (*s->about != '\0') {
         buf_add_str(out, "about: ");
         write_text(out, s->about);

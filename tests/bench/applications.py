@@ -35,7 +35,7 @@ def run(quorate, platform, seed):
 
 def start_campaign(quorate, work, seed, more_variables):
     return subprocess.Popen([quorate, "campaign", os.path.join(EXAMPLE, "one-leader.yaml"), "--seeds", str(seed), "--jobs", "1",
-                             "--app", f"worker=exec {sys.executable} -B {EXAMPLE}/corrected.py"], cwd=work,
+                             "--on", "sim", "--app", f"worker=exec {sys.executable} -B {EXAMPLE}/corrected.py"], cwd=work,
                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                             env={**os.environ, **more_variables},
                             preexec_fn=lambda: os.sched_setaffinity(0, {max(os.sched_getaffinity(0))}))

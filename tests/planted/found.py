@@ -16,7 +16,7 @@ LIKELY_SEEDS = {"snapshot_disables_checkpoints": 222, "two_changes": 103}
 def is_found(bug, first, last):
     with tempfile.TemporaryDirectory() as folder:
         said = subprocess.run([pathlib.Path(sys.argv[2]).resolve(), "campaign", bugs.SOURCE / bug.scenario, "--seeds", f"{first}..{last}",
-                               "--jobs", "1", "--max-failures", "1"], cwd=folder, text=True, stdout=subprocess.PIPE).stdout
+                               "--on", "sim", "--jobs", "1", "--max-failures", "1"], cwd=folder, text=True, stdout=subprocess.PIPE).stdout
     print(said)
     return re.search(f"  1  (unsafe|unmet|stalled|aborted)  ({'|'.join(bug.found_as)})", said) is not None
 

@@ -1,5 +1,6 @@
 version: 2
 scenario: dqlite-interrupted-install
+on: sim:store
 about: |
   dqlite loses an acknowledged write, although processes are only killed. n3 is killed after it has stored the leader's
   snapshot, and before it removes its old segment. It then acknowledges a write, and drops it at its next start. The

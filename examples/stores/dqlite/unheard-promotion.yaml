@@ -1,5 +1,6 @@
 version: 2
 scenario: dqlite-unheard-promotion
+on: sim:store
 about: |
   dqlite elects no leader although three of four voters are up. n4 is promoted while it is down, and the leader crashes
   before n4 returns. n4 still considers itself a standby, and refuses its vote.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hashicorp-endless-transfer
+on: sim:store
 about: |
   The leader of hashicorp/raft tries twice to hand over to a member that is down, and loses its quorum meanwhile. When
   it is elected again, it rejects every write.

@@ -1,5 +1,6 @@
 version: 2
 scenario: hashicorp-unstored-change
+on: sim:store
 about: |
   The leader of hashicorp/raft fails to store a membership change, and uses the new configuration all the same.
 members: [n1, n2, n3]

@@ -1,5 +1,6 @@
 version: 2
 scenario: nomad-unsynced-node-id
+on: sim:store
 about: |
   A new Nomad server cannot start after a power failure, because it has fsynced its Raft log but not its node ID. Run it
   with `--env FLUSH=no`.

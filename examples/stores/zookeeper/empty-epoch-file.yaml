@@ -1,5 +1,6 @@
 version: 2
 scenario: zookeeper-empty-epoch-file
+on: sim:store
 about: |
   A ZooKeeper server has stored the leader's snapshot, and is killed before it writes the new epoch into
   `currentEpoch.tmp`. It can never start again, because it tries to read the epoch from that empty file.

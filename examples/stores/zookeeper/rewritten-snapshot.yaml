@@ -1,5 +1,6 @@
 version: 2
 scenario: zookeeper-rewritten-snapshot
+on: sim:store
 about: |
   ZooKeeper loses an acknowledged write, although processes are only killed. n3 catches up by a snapshot, which is its
   only copy of the write. It is elected before the next write, and is killed while it rewrites that file in place. It

@@ -1,5 +1,6 @@
 version: 2
 scenario: zookeeper-temporary-snapshot
+on: sim:store
 about: |
   A ZooKeeper server that is killed while it stores the leader's snapshot can never start again. It loads the temporary
   file, whose zxid has a newer epoch than the one that it has stored.

@@ -1,5 +1,6 @@
 version: 2
 scenario: zookeeper-unsynced-snapshot
+on: sim:store
 about: |
   A new ZooKeeper server cannot start after a power failure, because it has fsynced its transaction log but not its only
   snapshot. Run it with `--env FLUSH=no`.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-backup-errors
+on: sim:etcd
 about: |
   Each file operation of `etcdctl snapshot save` fails in turn, once or for the rest of the command. etcdctl may report the
   error. If it reports success, `snapshot status` has to find the whole database in the file.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-compaction
+on: sim:etcd
 about: |
   A follower compacts its history. At each of its file operations it crashes, loses power, or is paused during an
   election or during commands. Keys then change, and are compacted again. It has to carry writes between two quorums.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-defragmentation
+on: sim:etcd
 about: |
   A follower defragments its database. At each of its file operations it crashes, loses power, or is paused during an
   election or during commands. A key is then deleted, and a second defragmentation finds what the first has left behind.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-disk-error
+on: sim:etcd
 about: |
   A write, an fsync or a rename fails at each step in which a follower receives, records or installs the leader's
   snapshot, or takes its own. It may exit. After a power failure it has to carry writes between two bare quorums.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-receiver
+on: sim:etcd
 about: |
   A follower installs the leader's snapshot. At each of its file operations it crashes, loses power, or is paused during
   a second transfer, an election or commands. It then has to carry writes between two bare quorums.

@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-rollover
+on: sim:etcd
 about: |
   The leader fills its first WAL segment and begins the next. At each of its file operations it crashes, loses
   power, or is paused during commands or an election. Only the election has followers.

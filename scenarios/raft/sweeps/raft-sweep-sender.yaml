@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-sender
+on: sim:etcd
 about: |
   The leader sends a snapshot. That changes no file, so the points are functions. At each, the leader crashes, loses
   power, or is paused during an election or during commands. The follower then has to carry writes between two quorums.

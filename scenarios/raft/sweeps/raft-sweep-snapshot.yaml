@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-snapshot
+on: sim:etcd
 about: |
   A follower takes a snapshot of its own. At each of its file operations it crashes, loses power, or is paused during an
   election or during commands. It then has to carry writes between two bare quorums.

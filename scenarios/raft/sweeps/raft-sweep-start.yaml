@@ -1,5 +1,6 @@
 version: 2
 scenario: raft-sweep-start
+on: sim:etcd
 about: |
   A follower starts after a power failure, and catches up from the leader's log. At each of its file operations it
   crashes, loses power, or is paused during an election or during commands. It has to carry writes between two quorums.

@@ -253,6 +253,9 @@ struct added_flags resultdb_added_flags_of_run(const char *path, int64_t run, st
 void resultdb_run_command(const char *path, const char *scenario, uint64_t seed,
                           const struct run_inputs *inputs, const char *verdict, struct buf *out)
 {
+    /* The file may state another platform, and a summary of a run does not have its text. */
+    struct run_inputs explicit = *inputs;
+    explicit.on = inputs->on != NULL ? inputs->on : platform_names[ON_BUILT_IN];
     /* A case is stored as SCENARIO.CASE, and --case takes that name, too. */
     const struct printed_command command = {
         .verb = "run",
@@ -260,6 +263,6 @@ void resultdb_run_command(const char *path, const char *scenario, uint64_t seed,
         .seed = &seed,
         .case_name = strchr(scenario, '.') != NULL ? scenario : NULL,
         .options = strcmp(verdict, "nondeterministic") == 0 ? " --twice" : NULL,
-        .inputs = inputs};
+        .inputs = &explicit};
     printed_command_write(&command, out);
 }

@@ -24,6 +24,7 @@
 #include "pods/pods.h"
 #include "runner/moments.h"
 #include "scenario/date.h"
+#include "scenario/needs.h"
 #include "simulated/simulated.h"
 #include "systems/systems.h"
 #include "timeline/failpoints.h"
@@ -499,6 +500,15 @@ static void postpone_cut(struct run *run)
     }
 }
 
+static void check_needs(struct journal *journal)
+{
+    const struct scenario *s = journal->given;
+    struct buf lacking = {.mem = journal->mem};
+    if (!needs_are_met(s, journal->options.target, &journal->options.apps, &lacking)) {
+        journal_add_caveat_at(journal, CAVEAT_NEEDS, s->needs.at.line, buf_cstr(&lacking));
+    }
+}
+
 void run_go(struct run *run)
 {
     run_start_clocks(run);
@@ -527,6 +537,7 @@ void run_go(struct run *run)
     unmodified_check(run);
     lacks_check(run);
     omissions_check(run);
+    check_needs(run->journal);
     real_check(run);
     count_soundness(run);
     journal_conclude(run->journal);

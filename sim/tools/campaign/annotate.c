@@ -84,16 +84,6 @@ static void add_failures(const struct campaign *c, struct annotations *all)
                         &(struct annotation){source_of(c, gap->path), gap->line, 0, gap->verdict,
                                              "error", title, title, gap->reason});
     }
-    ARRAY_EACH (entry, c->not_run) {
-        buf_clear(&text);
-        not_run_title(c, entry, &text);
-        const char *title = buf_cstr(&text);
-        if (entry->warns) {
-            annotations_add(all, &(struct annotation){source_of(c, entry->path), entry->line, 0,
-                                                      VERDICT_UNDECIDED, "warning", title, title,
-                                                      entry->reason});
-        }
-    }
     buf_fini(&text);
 }
 

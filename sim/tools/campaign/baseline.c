@@ -26,6 +26,7 @@ int baseline_repeat(const struct campaign *tested, struct campaign **out, struct
 {
     struct campaign_options options = tested->options;
     options.target = options.baseline;
+    options.follows_scenarios = false;
     options.time_ns = 0;
     options.failures_max = 0;
     options.db = NULL;
@@ -62,6 +63,7 @@ int baseline_compare(struct campaign *tested, const struct campaign *baseline, s
         buf_printf(why, "%s: the result of the comparison is not in it", tested->options.db);
         err = ERR_IO;
     }
+    tested->has_output_error |= err == ERR_IO;
     return err;
 }
 

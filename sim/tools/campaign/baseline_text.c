@@ -184,8 +184,8 @@ void baseline_tell(const struct campaign *c, struct buf *out)
             baseline_tell_failure(c, f->kind, out);
         }
     }
-    buf_printf(out, "\nexit %d (%s", c->result.exit, c->result.comparison);
-    tell_scenarios_run(c, out);
+    buf_printf(out, "\nexit %d (%s", campaign_exit(c), c->result.comparison);
+    tell_qualifications(c, out);
     buf_printf(out, ") on %s\n", output_server(c->options.target));
 }
 

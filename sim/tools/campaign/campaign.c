@@ -2,8 +2,10 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/probe.h"
+#include "campaign/baseline.h"
 #include "holdings.h"
 #include "manifest/chart.h"
+#include "messages/exit_codes.h"
 #include "rules/table.h"
 #include "storing.h"
 
@@ -400,6 +402,7 @@ int campaign_go(struct campaign *c, struct buf *why)
     pool_free(c->pool);
     c->store = NULL;
     c->pool = NULL;
+    c->has_output_error |= err == ERR_IO;
     campaign_tell_progress(c, false, true);
     return err;
 }
@@ -470,7 +473,15 @@ enum verdict campaign_worst(const struct campaign *c)
     return runs > gaps ? runs : gaps;
 }
 
+void campaign_note_output_error(struct campaign *c)
+{
+    c->has_output_error = true;
+}
+
 int campaign_exit(const struct campaign *c)
 {
+    if (c->result.exit == 0 && c->has_output_error) {
+        return c->options.has_baseline ? BASELINE_MISTAKE : EXIT_INVALID;
+    }
     return c->result.exit;
 }

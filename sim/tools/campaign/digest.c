@@ -82,20 +82,14 @@ static void tell_baseline_omissions(const struct campaign *c, struct buf *out)
     tell_left_out(count, "scenario", "on the baseline", reason, out);
 }
 
-/* The user's own scenarios were written to be run, so each one that was not is named. */
+/* The user's own scenarios that were not run are gaps, and are named with those. */
 void campaign_tell_omissions(const struct campaign *c, struct buf *out)
 {
     size_t shipped = 0;
     const char *reason = NULL;
     ARRAY_EACH (entry, c->not_run) {
-        if (!entry->warns && !entry->is_gap && !entry->is_misfit && shipped++ == 0) {
+        if (!entry->is_gap && !entry->is_misfit && shipped++ == 0) {
             reason = entry->reason;
-        }
-        if (entry->warns) {
-            buf_add_str(out, "warning: ");
-            not_run_title(c, entry, out);
-            buf_add_str(out, "\n");
-            add_paragraph(entry->reason, INDENT, out);
         }
     }
     ARRAY_EACH (part, c->parts) {
@@ -371,9 +365,9 @@ static void tell_next(const struct campaign *c, struct buf *out)
                               out);
         buf_add_u8(out, '\n');
     }
-    if (campaign_exit(c) == 0 && c->tabled.count > 0) {
+    if (c->result.exit == 0 && c->tabled.count > 0) {
         buf_add_str(out, "next:    without --each-call, many --seeds combine random faults\n");
-    } else if (campaign_exit(c) == 0 && !c->options.is_sweep) {
+    } else if (c->result.exit == 0 && !c->options.is_sweep) {
         buf_printf(out, "next:    %s; --verbose shows what the runs covered\n",
                    c->by_time ? "search further with a longer --time"
                               : "search further with more --seeds");
@@ -413,13 +407,13 @@ void campaign_digest(const struct campaign *c, struct buf *out)
 {
     tell_heading(c, out);
     campaign_tell_omissions(c, out);
-    if (campaign_exit(c) == 0) {
+    if (c->result.exit == 0) {
         tell_app_calls(c, 0, "calls ", out);
     }
     if (c->result.kinds.count == 0 && c->warnings.count == 0 && c->tabled.count == 0) {
         tell_outcomes(c, out);
     }
-    if (campaign_exit(c) == 0) {
+    if (c->result.exit == 0) {
         situations_tell_missed(c, out);
         tables_tell_briefly(c, out);
     }

@@ -16,6 +16,7 @@
 #include "manifest/chart.h"
 #include "manifest/pod_fit.h"
 #include "scenario/needs.h"
+#include "scenario/stated_platform.h"
 #include "scenario/turns.h"
 #include "shipped/shipped.h"
 #include "target/flag_trials.h"
@@ -62,17 +63,27 @@ int files_read(const char *path, struct buf *into)
     return err;
 }
 
+/* A run without what its scenario needs is undecided. That is the right result for a file that was
+ * asked for, but not for a shipped one that came with a directory. A suite saves the time. */
+static bool leaves_out_for_needs(const struct campaign *c, const struct scenario *s,
+                                 struct inclusion how, struct buf *line)
+{
+    const bool came_along = shipped_contains(s->path) && !how.is_named;
+    if (!c->options.checks_gaps || (c->options.test == NULL && !came_along)) {
+        return false;
+    }
+    buf_printf(line, "%s:%d:%d: ", s->path, s->needs.at.line, s->needs.at.column);
+    if (needs_are_met(s, c->options.target, &c->options.apps, line)) {
+        buf_clear(line);
+    }
+    return line->len > 0;
+}
+
 /* Appends the reasons to the empty `lines` if it cannot, and sets `at` if the first one has a
  * position. Sets `lacking` to its text if the binary only lacks failpoints. */
 static bool can_run(struct campaign *c, const struct scenario *s, struct position *at,
                     struct buf *lines, const char **lacking)
 {
-    /* In a suite, such a run would only waste time. */
-    if (c->options.test != NULL && c->options.checks_gaps &&
-        !needs_are_met(s, c->options.target, &c->options.apps, lines)) {
-        *at = s->needs.at;
-        return false;
-    }
     if (app_commands_missing(&c->options.apps, s, at, lines) > 0) {
         return false;
     }
@@ -119,6 +130,9 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
     } else if (is_misfit(c, s, &at, &lines)) {
         not_run_add_misfit(c, s, at, buf_cstr(&lines));
         scenario_free(s);
+    } else if (leaves_out_for_needs(c, s, how, &lines)) {
+        not_run_add(c, s, s->needs.at, buf_cstr(&lines));
+        scenario_free(s);
     } else if (can_run(c, s, &at, &lines, &lacking)) {
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
         chart_prepare(c->options.apps.member.chart, s);
@@ -126,7 +140,6 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         part->turn = scenario_case_turn(s, index);
         part->is_reproducer = how.is_reproducer;
         weigh(part, how);
-        (void)gaps_check_scenario(c, s, NULL, 0);
         if (c->options.checks_gaps && snapshot_files_are_missing(c, s, &at, &lines)) {
             buf_add_str(&lines, "; for a received database, write `file: .snap.db`");
             gaps_add_at(c, s, (uint64_t)at.line, buf_cstr(&lines));
@@ -171,6 +184,13 @@ static int read_file(struct campaign *c, const char *path, struct search *search
         err = scenario_parse(buf_slice(&text), path, &s, mistakes, &wrong);
     }
     if (err == 0 && c->options.target == NULL && run_check_warm_up(s, mistakes) > 0) {
+        err = ERR_INVALID;
+    }
+    const char *platform = platform_names[target_platform(c->options.target)];
+    if (err == 0 && c->options.follows_scenarios && stated_platform_differs(s, platform)) {
+        buf_printf(mistakes,
+                   "%s:%d: a campaign cannot take its platform from a pipe; add --on %s\n", path,
+                   s->on.at.line, s->on.name);
         err = ERR_INVALID;
     }
     buf_fini(&text);
@@ -323,6 +343,10 @@ static int add_path(struct campaign *c, const char *path, int depth, struct sear
         return add_folder(c, path, depth, search, mistakes);
     }
     search->found++;
+    if (c->listed_files != NULL) {
+        text_list_add(c->listed_files, text_copy(c->mem, path), c->mem);
+        return 0;
+    }
     return read_file(c, path, search, mistakes);
 }
 
@@ -385,7 +409,7 @@ int files_include(struct campaign *c, const char *path, struct inclusion how, st
 
 int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
 {
-    struct search search = {0};
+    struct search search = {.how.is_named = !shipped_path_is_directory(path)};
     buf_clear(&c->lacking_failpoints);
     includes_note(c, path);
     int err = add_all(c, path, &search, mistakes);
@@ -395,6 +419,23 @@ int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
         err = ERR_INVALID;
     }
     return err;
+}
+
+struct text_list campaign_list_files(struct text_list paths, struct mem *mem)
+{
+    struct text_list files = {0};
+    struct buf ignored = {.mem = mem};
+    struct campaign *c =
+        campaign_new(mem, &(struct campaign_options){.jobs = 1, .shard = 1, .shards = 1});
+    c->listed_files = &files;
+    ARRAY_EACH (path, paths) {
+        includes_note(c, *path);
+        (void)add_all(c, *path, &(struct search){0}, &ignored);
+    }
+    (void)!campaign_add_included(c, &ignored);
+    campaign_free(c);
+    buf_fini(&ignored);
+    return files;
 }
 
 struct slice campaign_lacking_failpoints(const struct campaign *c)

@@ -4,7 +4,6 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
-#include "scenario/needs.h"
 #include "shipped/shipped.h"
 
 #define INDENT    5
@@ -44,27 +43,9 @@ static bool needs_each_scenario(const struct campaign *c)
     return c->tabled.count > 0 || (c->options.checks_gaps && c->options.test != NULL);
 }
 
-bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const char *refusal,
-                         uint64_t line)
-{
-    const bool is_required = needs_each_scenario(c) || (c->options.checks_gaps && s->needs.given);
-    if (!is_required || shipped_contains(s->path)) {
-        return false;
-    }
-    struct buf why = {.mem = c->mem};
-    const bool is_met = needs_are_met(s, c->options.target, &c->options.apps, &why);
-    if (!is_met) {
-        add(c, s->name, s->path, (uint64_t)s->needs.at.line, buf_cstr(&why), VERDICT_UNDECIDED);
-    } else if (refusal != NULL) {
-        add(c, s->name, s->path, line, refusal, VERDICT_UNDECIDED);
-    }
-    buf_fini(&why);
-    return !is_met || refusal != NULL;
-}
-
 bool gaps_check_file(struct campaign *c, const char *path, const char *reason)
 {
-    if (!c->options.checks_gaps || c->options.test == NULL || shipped_contains(path)) {
+    if (!c->options.checks_gaps || shipped_contains(path)) {
         return false;
     }
     char *text = text_printf(c->mem, "%s; correct that, or move it out of this directory", reason);
@@ -82,12 +63,14 @@ static bool is_within(const char *path, const char *top)
 
 void gaps_check_path(struct campaign *c, const char *path)
 {
-    if (!c->options.checks_gaps || c->options.test == NULL || !shipped_contains(path)) {
+    if (!c->options.checks_gaps || !shipped_contains(path)) {
         return;
     }
     ARRAY_EACH (part, c->parts) {
         if (is_within(part->s->path, path)) {
-            *ARRAY_PUSH(c->mem, c->gaps.shipped) = text_copy(c->mem, path);
+            if (c->options.test != NULL) {
+                *ARRAY_PUSH(c->mem, c->gaps.shipped) = text_copy(c->mem, path);
+            }
             return;
         }
     }

@@ -1,10 +1,10 @@
 /* A gap is something that a campaign was asked to test, and has not. It keeps the campaign from
  * passing, whatever --known accepts.
  *
- * A user's scenario with `needs` is a gap if it cannot run, or runs without what it needs. Under
- * `quorate test`, so is every scenario of the user that cannot run, gets no time, has no result or
- * misses its situation (misses.h), and every shipped file or directory of which nothing runs. The
- * cases of a table of calls count like the scenarios of a test. */
+ * A scenario of the user is a gap if it cannot run, and so is a shipped file or directory that the
+ * user has named and of which nothing can run. Under `quorate test`, so is one that gets no time,
+ * has no result or misses its situation (misses.h). The cases of a table of calls count like the
+ * scenarios of a test. */
 #ifndef CAMPAIGN_GAPS_H
 #define CAMPAIGN_GAPS_H
 
@@ -25,10 +25,6 @@ struct gaps {
     ARRAY(char *) shipped; /* the paths of shipped scenarios that the test lists */
 };
 
-/* To be called for each scenario that is added. `refusal` is the line that says why it cannot run,
- * or NULL. Returns true if the scenario is a gap. */
-bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const char *refusal,
-                         uint64_t line);
 /* To be called for a file that a directory search leaves out. Returns true if it is a gap. */
 bool gaps_check_file(struct campaign *c, const char *path, const char *reason);
 /* To be called after all scenarios of a path were added. */

@@ -247,9 +247,8 @@ struct not_run {
     char *name;
     char *path;
     char *reason;
-    uint64_t line; /* the line of the file that the reason is about */
-    bool warns;
-    bool is_gap;    /* it is reported as that, without a warning */
+    uint64_t line;  /* the line of the file that the reason is about */
+    bool is_gap;    /* it is reported as that */
     bool is_misfit; /* see not_run.c; the reason has no place */
 };
 
@@ -315,7 +314,9 @@ struct campaign {
     /* The following fields describe the runs that are in progress, and what ended the campaign. */
     struct pool *pool;
     struct resultdb
-        *store;            /* the results file; NULL: none is wanted, or writing to it has failed */
+        *store; /* the results file; NULL: none is wanted, or writing to it has failed */
+    struct text_list *listed_files; /* unless NULL, files are added to it and not read */
+    bool has_output_error;
     struct buf not_stored; /* why results are no longer stored; empty: storing has not failed */
     /* runs that were begun, sorted by number; the first `settled` ones are counted */
     ARRAY(struct pending) pending;
@@ -411,6 +412,7 @@ struct inclusion {
     uint64_t weight; /* 0: the user has given the path */
     bool goes_first;
     bool is_reproducer;
+    bool is_named; /* the user has given this very file, and not its directory */
 };
 /* Like campaign_add, for such a line. */
 int files_include(struct campaign *c, const char *path, struct inclusion how,
@@ -576,8 +578,9 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out);
 void tell_limit(const struct campaign *c, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
-/* Appends "; only 1 of 9 scenarios ran" if a campaign passes although it stopped before others. */
-void tell_scenarios_run(const struct campaign *c, struct buf *out);
+/* Appends "; only 1 of 9 scenarios ran" if a campaign passes although it stopped before others,
+ * and says so if it could not write an output. */
+void tell_qualifications(const struct campaign *c, struct buf *out);
 /* Appends a line with the sums of the applications' calls, if they are known. */
 void tell_app_calls(const struct campaign *c, size_t indent, const char *label, struct buf *out);
 
@@ -770,8 +773,5 @@ size_t not_run_count_misfits(const struct campaign *c);
 /* Writes the scenarios to the open results file. */
 int not_run_save(const struct campaign *c);
 void not_run_fini(struct campaign *c);
-void not_run_title(const struct campaign *c, const struct not_run *entry, struct buf *out);
-/* Appends a warning for each of the user's own scenarios. */
-void not_run_warn(const struct campaign *c, struct buf *out);
 
 #endif

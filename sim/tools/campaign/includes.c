@@ -51,8 +51,11 @@ static int add_line(struct campaign *c, const char *file, struct slice line, str
         err = 0;
     } else {
         c->first_per_cent += is_share ? weight : 0;
-        err = files_include(
-            c, path, (struct inclusion){is_share ? 1 : weight, is_share, is_reproducer}, mistakes);
+        err = files_include(c, path,
+                            (struct inclusion){.weight = is_share ? 1 : weight,
+                                               .goes_first = is_share,
+                                               .is_reproducer = is_reproducer},
+                            mistakes);
     }
     mem_free(c->mem, path);
     return err;

@@ -135,16 +135,10 @@ static void add_comparison(const struct campaign *c, struct junit_suite *s)
     junit_add_case(s, slice_str("campaign"), "baseline", 0);
 }
 
-static void add_not_run(const struct campaign *c, struct junit_suite *s,
-                        const struct not_run *entry)
+static void add_not_run(struct junit_suite *s, const struct not_run *entry)
 {
     buf_add_str(&s->message, entry->reason);
     junit_add_element(s, "skipped", NULL);
-    if (entry->warns) {
-        buf_add_str(&s->text, "warning: ");
-        not_run_title(c, entry, &s->text);
-        junit_add_element(s, "system-err", NULL);
-    }
     junit_add_case(s, slice_str("not run"), entry->name, 0);
 }
 
@@ -190,7 +184,7 @@ void campaign_junit_with_causes(const struct campaign *c, const struct cause_not
     }
     ARRAY_EACH (entry, c->not_run) {
         if (!entry->is_gap) {
-            add_not_run(c, &s, entry);
+            add_not_run(&s, entry);
         }
     }
     ARRAY_EACH (gap, c->gaps.list) {

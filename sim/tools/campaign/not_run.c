@@ -1,6 +1,6 @@
 /* Scenarios that a campaign leaves out, because its platform cannot run them or a binary is not
  * given. That is normal for the shipped ones, which cover all platforms. A user's own scenario was
- * written to be run, so it gets a warning, or is a gap.
+ * written to be run, so it is a gap.
  *
  * A misfit is a case that is about something which the subject of the test lacks: a part of a
  * chart, or a flag, a function or a kind of file of etcd. Every summary names a shipped one, and
@@ -22,27 +22,24 @@ static struct not_run *add(struct campaign *c, const struct scenario *s, struct 
     entry->path = text_copy(c->mem, s->path);
     entry->reason = mem_strdup(c->mem, reasons, strcspn(reasons, "\n"));
     entry->line = at.line > 0 ? (uint64_t)at.line : 1;
-    entry->is_gap = entry->warns = entry->is_misfit = false;
+    entry->is_misfit = false;
+    entry->is_gap = !shipped_contains(s->path);
+    if (entry->is_gap) {
+        gaps_add_at(c, s, entry->line, entry->reason);
+    }
     return entry;
 }
 
 void not_run_add(struct campaign *c, const struct scenario *s, struct position at,
                  const char *reasons)
 {
-    struct not_run *entry = add(c, s, at, reasons);
-    entry->is_gap = gaps_check_scenario(c, s, entry->reason, entry->line);
-    entry->warns = !entry->is_gap && !shipped_contains(s->path);
+    (void)add(c, s, at, reasons);
 }
 
 void not_run_add_misfit(struct campaign *c, const struct scenario *s, struct position at,
                         const char *reason)
 {
-    struct not_run *entry = add(c, s, at, reason);
-    entry->is_misfit = true;
-    entry->is_gap = !shipped_contains(s->path);
-    if (entry->is_gap) {
-        gaps_add_at(c, s, entry->line, entry->reason);
-    }
+    add(c, s, at, reason)->is_misfit = true;
 }
 
 static bool is_shipped_misfit(const struct not_run *entry)
@@ -112,22 +109,6 @@ void not_run_fini(struct campaign *c)
 static const char *platform_title(const struct campaign *c)
 {
     return c->options.target != NULL ? c->options.target->title : "sim";
-}
-
-void not_run_title(const struct campaign *c, const struct not_run *entry, struct buf *out)
-{
-    buf_printf(out, "%s was not run on %s", entry->name, platform_title(c));
-}
-
-void not_run_warn(const struct campaign *c, struct buf *out)
-{
-    for (size_t i = 0; i < c->not_run.count; i++) {
-        if (c->not_run.items[i].warns) {
-            buf_add_str(out, "warning: ");
-            not_run_title(c, &c->not_run.items[i], out);
-            buf_add_str(out, "\n");
-        }
-    }
 }
 
 void campaign_tell_not_run(const struct campaign *c, struct buf *out)

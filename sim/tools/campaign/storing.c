@@ -124,7 +124,8 @@ static int store_summary(struct campaign *c, uint64_t number, const struct run_r
     return err;
 }
 
-/* The verdicts of the runs matter more than the results file, for example if the disk is full. */
+/* The campaign goes on without its results file, for example if the disk is full, so that it still
+ * reports its failures. */
 void storing_add(struct campaign *c, uint64_t number, const struct run_result *o)
 {
     if (c->store == NULL) {

@@ -403,15 +403,16 @@ static void tell_results(const struct campaign *c, struct buf *out)
     }
 }
 
-void tell_scenarios_run(const struct campaign *c, struct buf *out)
+void tell_qualifications(const struct campaign *c, struct buf *out)
 {
     size_t begun = 0;
     ARRAY_EACH (part, c->parts) {
         begun += part->runs > 0;
     }
-    if (campaign_exit(c) == 0 && c->done < c->total && begun < tables_count_parts(c)) {
+    if (c->result.exit == 0 && c->done < c->total && begun < tables_count_parts(c)) {
         buf_printf(out, "; only %zu of %zu scenarios ran", begun, tables_count_parts(c));
     }
+    buf_add_str(out, c->has_output_error ? "; some outputs were not written" : "");
 }
 
 void tell_exit(const struct campaign *c, const char *result, struct buf *out)
@@ -427,7 +428,7 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out)
             separator = ", ";
         }
     }
-    tell_scenarios_run(c, out);
+    tell_qualifications(c, out);
     buf_printf(out, ") on %s\n", output_server(c->options.target));
 }
 
@@ -531,7 +532,6 @@ void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
     holdings_tell(c, out);
     stalls_tell(c, out);
     known_tell(c, out);
-    not_run_warn(c, out);
     campaign_tell_stopped_commands(c, out);
     tell_stopped(c, out);
     tell_results(c, out);

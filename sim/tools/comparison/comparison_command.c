@@ -4,6 +4,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "inputs/installed.h"
+#include "inputs/platform_choice.h"
 #include "messages/exit_codes.h"
 #include "output/output.h"
 #include "scenario/etcd_differs.h"
@@ -57,6 +58,7 @@ static bool prepare(struct comparison_command *c, size_t platform, int count, ch
     options.target = c->platforms.targets[platform];
     options.seed_last = last_seed_on(c, platform);
     options.apps = c->platforms.given.apps;
+    options.follows_scenarios = !platforms_are_named(&c->platforms);
     options.sink = &c->sink;
     options.only_summaries = options.db == NULL;
     c->campaigns[platform] = campaign_new(c->mem, &options);
@@ -117,6 +119,7 @@ static enum verdict run_campaigns(struct comparison_command *c)
         c->meter->end(c->meter);
         if (err != 0) {
             messages_error(c->messages, "%s", buf_cstr(&why));
+            c->has_output_error = true;
         }
         worst = campaign_worst(c->campaigns[i]) > worst ? campaign_worst(c->campaigns[i]) : worst;
         if (campaign_unfinished(c->campaigns[i])) {

@@ -1,6 +1,7 @@
 #include "inputs/campaign_command.h"
 
 #include "campaign/cpu_count.h"
+#include "inputs/platform_choice.h"
 #include "shipped/shipped.h"
 
 #define TIMED_SEEDS  10000
@@ -42,6 +43,7 @@ int campaign_command_open(struct campaign_command *c, struct mem *mem, struct me
     c->line.options.target = c->platforms.targets[0];
     c->line.options.apps = c->platforms.given.apps;
     c->line.options.checks_gaps = true;
+    c->line.options.follows_scenarios = !platforms_are_named(&c->platforms);
     c->line.options.has_baseline = baseline.given.on != NULL;
     if (c->line.options.target != NULL &&
         (c->line.options.unreached_path != NULL || c->line.options.probes)) {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "inputs/installed.h"
+#include "inputs/platform_choice.h"
 #include "manifest/pod_fit.h"
 #include "messages/user_files.h"
 #include "outfile/outfile.h"
@@ -130,6 +131,9 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem,
                    struct messages *output, struct messages *messages)
 {
     int err = open_scenario(subject, word, mem, build, messages);
+    if (err == 0 && subject->db == NULL) {
+        err = platforms_follow_scenario(&subject->platforms, subject->s, mem, messages);
+    }
     if (err == 0) {
         err = subject->db != NULL
                   ? saved_run_choose_platform(&subject->kept, &subject->platforms, mem, messages)

@@ -161,6 +161,7 @@ static void explain_foreign(const struct saved_run *kept, struct mem *mem,
     fmt(seeds, sizeof(seeds), " --seeds 1..%llu",
         (unsigned long long)saved_run_seeds_to_recur(kept));
     inputs.until_ns = 0; /* `campaign` has no --until */
+    inputs.on = inputs.on != NULL ? inputs.on : platform_names[ON_BUILT_IN];
     add_command_line(
         &(struct printed_command){
             .verb = "campaign", .scenario = "again.yaml", .options = seeds, .inputs = &inputs},

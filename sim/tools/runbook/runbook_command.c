@@ -289,7 +289,7 @@ static void run_cases(struct runbook_command *c)
     if (c->is_interrupted) {
         campaign_tell_stopped_commands(campaign, &c->stopped);
     }
-    c->is_stored = options->db == NULL || store_table(c, campaign);
+    c->is_stored = options->db == NULL || (store_table(c, campaign) && err != ERR_IO);
     campaign_free(campaign);
 }
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "inputs/installed.h"
+#include "inputs/platform_choice.h"
 #include "shipped/shipped.h"
 
 #define INDENT       4
@@ -73,6 +74,14 @@ static void apply_common(const struct suite *suite, const struct suite_test *tes
     }
 }
 
+static struct text_list find_paths(const struct suite_entry *e, struct mem *mem);
+
+static int follow_scenarios(const struct opening *o, struct platforms *platforms)
+{
+    return platforms_follow_paths(platforms, find_paths(o->test->entry, o->mem), o->mem,
+                                  o->test->messages);
+}
+
 static int open_campaign(struct opening *o)
 {
     const struct suite *suite = o->suite;
@@ -81,7 +90,7 @@ static int open_campaign(struct opening *o)
     const struct campaign_options *whole = &suite->line.options;
     struct campaign_options *options = &c->line.options;
     campaign_command_init(c, whole->build, o->mem);
-    if (give_settings(o, c, &c->platforms.given) != 0) {
+    if (give_settings(o, c, &c->platforms.given) != 0 || follow_scenarios(o, &c->platforms) != 0) {
         return ERR_USAGE;
     }
     apply_common(suite, test, &c->line);
@@ -111,7 +120,7 @@ static int open_runbook(struct opening *o)
     struct runbook_command *c = test->runbook = mem_alloc(o->mem, sizeof(*c));
     struct buf dir = {.mem = o->mem};
     runbook_command_init(c, suite->line.options.build, o->mem, test->messages);
-    if (give_settings(o, c, &c->platforms.given) != 0) {
+    if (give_settings(o, c, &c->platforms.given) != 0 || follow_scenarios(o, &c->platforms) != 0) {
         return ERR_USAGE;
     }
     apply_common(suite, test, &c->line);
@@ -256,6 +265,21 @@ static const char *find_shipped(const char *name, struct mem *mem)
         return NULL;
     }
     return installed_find_shipped(name, &path) ? buf_cstr(&path) : NULL;
+}
+
+/* Leaves out the names for which find_scenario reports that there is no file. */
+static struct text_list find_paths(const struct suite_entry *e, struct mem *mem)
+{
+    struct text_list paths = {0};
+    ARRAY_EACH (item, e->scenarios) {
+        const char *other = NULL;
+        const char *own = find_own(item->text, &other, mem);
+        const char *path = own != NULL ? own : find_shipped(item->text, mem);
+        if (path != NULL) {
+            text_list_add(&paths, path, mem);
+        }
+    }
+    return paths;
 }
 
 /* A name may have only one meaning. Otherwise a shipped scenario would pass in place of a file that

@@ -131,6 +131,7 @@ static bool run_campaign(struct suite *suite, struct suite_test *test, struct tu
     }
     if (err != 0 && can_run) {
         buf_printf(&test->details, "%s\n", buf_cstr(&why));
+        suite->has_output_error |= err == ERR_IO;
     }
     campaign_junit(c, &test->junit);
     campaign_json(c, &test->json);

@@ -147,7 +147,7 @@ class Commands(Case):
     def test_a_campaign_lists_what_it_cannot_run(self):
         self.scenario(f"ctl: put a 1 {PATIENT}")
         self.scenario("cpu: {member: n1, slow: 1ms}", name="slow")
-        said = self.quorate("campaign", ".", "--on", "quorated", "--seeds", "1..2", "--db", "r.db")
+        said = self.quorate("campaign", ".", "--on", "quorated", "--seeds", "1..2", "--db", "r.db", code=6)
         self.assertRegex(said, r"NOT run on quorated.*\n.*slow.yaml:8:\d+: `cpu`")
         rows = sqlite3.connect(os.path.join(self.dir, "r.db")).execute("SELECT knobs FROM run").fetchall()
         self.assertEqual([json.loads(knobs)["platform"] for knobs, in rows], ["quorated"] * 2)

@@ -209,7 +209,7 @@ class Service(Case):
                  f"ETCDCTL_ENDPOINTS=$e {GET} && break; done; done"
         steps = ""
         for seed in range(1, 7):
-            steps += self.quorate("run", "mine.yaml", "--seed", str(seed), "--story", "--app", client)
+            steps += self.quorate("run", "mine.yaml", "--on", "sim", "--seed", str(seed), "--story", "--app", client)
         for step in "--learner", "member promote", "snapshot restore", "compact", "isolate service", "pause n", "existing":
             self.assertIn(step, steps)
 

@@ -362,9 +362,9 @@ class Commands(Case):
     def test_a_campaign_lists_the_files_whose_programs_are_missing(self):
         self.scenario("w: ", name="given")
         self.scenario("v: ", name="other")
-        said = self.quorate("campaign", ".", "--seeds", "1..2", "--app", "w=sleep 99", "--junit", "j.xml")
+        said = self.quorate("campaign", ".", "--seeds", "1..2", "--app", "w=sleep 99", "--junit", "j.xml", code=6)
         self.assertRegex(said, r"(?s)1 scenario, 2 runs.*NOT run on sim\n.*other.yaml:4:8: .*--app v=COMMAND")
-        self.assertIn("<skipped", (self.dir / "j.xml").read_text())
+        self.assertIn("other (not tested)", (self.dir / "j.xml").read_text())
         self.assertIn("2 scenarios", self.quorate("campaign", "given.yaml", "--seeds", "1..1", "--app", "w=sleep 99",
                                                   "--app", "v=sleep 99", "--", "other.yaml"))
         self.assertIn("2 scenarios", self.quorate("campaign", "leader-crash", "--seeds", "1..1", "--", "two-member-stall"))
@@ -497,7 +497,7 @@ class Examples(Case):
 
     def test_random_faults_find_the_wrong_worker_and_its_seed_replays(self):
         self.example("leader")
-        said = self.quorate("campaign", "random-faults.yaml", "--seeds", "1..20", "--max-failures", "1", "--jobs", "1",
+        said = self.quorate("campaign", "random-faults.yaml", "--on", "sim", "--seeds", "1..20", "--max-failures", "1", "--jobs", "1",
                             "--app", "worker=python3 worker.py", code=7)
         self.assertIn("the same run as recorded", self.again(said, "replay", code=7))
 

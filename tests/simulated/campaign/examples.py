@@ -15,7 +15,6 @@ from support.case import QUORATE, ROOT, BaseCase
 EXAMPLES = ROOT / "examples"
 SCENARIO = "version: 2\nscenario: {}\nmembers: [n1]\ntimeline:\n  - {{at: 1s, ctl: put a 1, expect: {}}}\n"
 NEEDS_COMMAND = "version: 2\nscenario: worker\nmembers: [n1]\napps:\n  worker: {}\nuntil: 2s\n"
-WARNING = "warning: worker was not run on simulated etcd"
 ARCH = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine, os.uname().machine)
 # Runs a job at once, with the options of sbatch(1) that the example may use. Task LOST never starts.
 SBATCH = """#!/usr/bin/env bash
@@ -138,16 +137,17 @@ class Examples(BaseCase):
         self.assertIn("no regression", self.check(0, f"echo >>bin/etcd\n{script}", RUNNER_TEMP=".",
                                                   QUORATE_TEST_RUN_TIME="15m"))
 
-    def test_a_campaign_warns_of_a_scenario_that_was_not_run(self):
+    def test_a_campaign_reports_a_scenario_that_was_not_run(self):
         self.write("scenarios/worker.yaml", NEEDS_COMMAND)
-        output = self.check(0, "quorate campaign scenarios --on sim:etcd --annotate --junit j.xml --code-quality q.json")
-        self.assertIn(f"\n{WARNING}", output)
-        self.assertIn("::warning file=scenarios/worker.yaml,line=5,", output)
-        self.assertIn(WARNING, (self.dir / "j.xml").read_text())
-        self.assertIn("worker was not run", (self.dir / "q.json").read_text())
+        output = self.check(6, "quorate campaign scenarios --on sim:etcd --annotate --junit j.xml --code-quality q.json")
+        self.assertIn("\nNOT TESTED  worker", output)
+        self.assertIn("::error file=scenarios/worker.yaml,line=5,", output)
+        self.assertIn("worker (not tested)", (self.dir / "j.xml").read_text())
+        self.assertIn("worker was not tested", (self.dir / "q.json").read_text())
 
     def test_shipped_scenario_for_another_platform_gets_no_warning(self):
-        output = self.check(0, "quorate campaign scenarios/good.yaml races --seeds 1..1 --annotate")
+        self.write("scenarios/campaign.include", "races\n")
+        output = self.check(0, "quorate campaign scenarios --on sim --seeds 1..1 --annotate")
         self.assertIn("NOT run", output)
         self.assertNotIn("warning", output)
 

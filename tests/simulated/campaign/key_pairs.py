@@ -78,6 +78,7 @@ SAMPLES = {
     "discovery": ["3"],
     "tls": ["true", "members"],
     "from": ["{seed: 1}"],
+    "on": ["sim"],
     "needs": ["{platform: [sim, sim:etcd]}"],
     "data": ["{size: 100kB}"],
     "checkpoint": ["{at: 500ms, seeds: 2}"],

@@ -205,7 +205,8 @@ class Language(BaseCase):
         self.quorate("scenario", "new", "first")
         path = self.dir / "first.yaml"
         self.validator.validate(yaml.load(path.read_text(), Loader))
-        self.quorate("campaign", "first.yaml", "--seeds", "1..5", "--jobs", "1")
+        self.quorate("run", "first.yaml")
+        self.quorate("campaign", "first.yaml", "--on", "sim", "--seeds", "1..5", "--jobs", "1")
         text = re.sub(r"# (leader:|sites:|round-trip:|- \{(name|during|at: end))", r"\1", path.read_text())
         examples = re.findall(r"^  # - \{at: 20s.*\n(?:  # (?!- \{at: 20s).*\n)*", text, re.M)
         self.assertGreater(len(examples), 10)
@@ -220,7 +221,7 @@ class Language(BaseCase):
                     path.write_text(path.read_text().replace("# tls:", "tls:"))
                     self.quorate("scenario", "check", "first.yaml", "--on", "sim:etcd")
                 else:
-                    self.quorate("run", "first.yaml")
+                    self.quorate("run", "first.yaml", "--on", "sim")
 
     def test_new_replaces_no_file_and_refuses_bad_names(self):
         (self.dir / "mine.yaml").write_text("kept")

@@ -74,7 +74,7 @@ class Includes(Case):
         self.assertIn("a number from 1 to 100", self.quorate(*self.campaign("nightly.yaml 0\n"), "--seeds=1..1", code=INVALID))
 
     def test_the_hunt_of_a_lone_binary_includes_raft_and_races(self):
-        command = shutil.copy(QUORATE, "."), "campaign", "hunt", "--seeds=1..1", "--jobs=1", "--time=10s"
+        command = shutil.copy(QUORATE, "."), "campaign", "hunt", "--on=sim", "--seeds=1..1", "--jobs=1", "--time=10s"
         said = subprocess.check_output(command, text=True, stderr=subprocess.STDOUT)
         self.assertNotIn("campaign.include", said)
         self.assertRegex(said, r"(?s)rare Raft situations.*NOT run.*hunt-compaction.*races-compaction")

@@ -33,8 +33,11 @@ class Case(BaseCase):
         return self.write("copy.yaml", self.stdout("scenario", "show", shipped))
 
     def assert_not_run(self, on, shipped, reason):
-        """Requires that a campaign passes, and that each of its outputs names the scenario with the reason."""
-        said = self.attempt("campaign", "plain.yaml", shipped, on, *ONCE, "--db=results.db", code=0)
+        """Requires that a campaign that includes the scenario passes, and that its outputs name it with the reason."""
+        self.write("all/plain.yaml", self.read("plain.yaml"))
+        self.write("all/campaign.include", f"etcd/{shipped}.yaml\n")
+        self.quorate("campaign", "plain.yaml", shipped, on, *ONCE, code=UNDECIDED)
+        said = self.attempt("campaign", "all", on, *ONCE, "--db=results.db", code=0)
         self.assertRegex(said.stdout, f"not run: {shipped}\n +etcd [0-9.]+ {reason}")
         with contextlib.closing(sqlite3.connect("results.db")) as db:
             rows = db.execute("SELECT scenario, reason FROM not_run").fetchall()

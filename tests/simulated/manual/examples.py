@@ -4,7 +4,7 @@
 A block ```yaml is written to SCENARIO.yaml, or to quorate.yaml if it has `tests`. In a block ```console each line
 `$ COMMAND` is run, and must print the lines below it, where a line `...` stands for any lines. It must exit 0, unless it
 ends in `# exit N`. `$ NAME='VALUE'` sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command
-names has to pass on `sim`.
+names has to pass.
 
 --write pastes what the commands print, and names the etcd that it used. README.md in this directory has the details."""
 

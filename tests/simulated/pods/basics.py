@@ -116,7 +116,9 @@ class NotRun(ChartCase):
         return one_line(self.quorate("test", "--jobs", 1, code=code))
 
     def test_each_output_has_the_cases_and_their_reasons(self):
-        words = "campaign", "chart-late-start", "chart-upgrade", self.own(), *ONCE, "--manifest", self.manifest(1)
+        self.write("own/s.yaml", self.read(self.own()))
+        self.write("own/campaign.include", "chart-basics/chart-late-start.yaml\nchart-basics/chart-upgrade.yaml\n")
+        words = "campaign", "own", *ONCE, "--manifest", self.manifest(1)
         result = self.json(*words, "--junit", "j.xml", "--db", "r.db")
         reasons = {entry["scenario"]: entry["reason"] for entry in result["not_run"]}
         self.assertEqual(set(reasons), LATE | UPGRADES)

@@ -8,4 +8,4 @@ quorate_python_tests(reports.py quick INTEGRATION Annotations Pytest SlowCommand
 quorate_python_tests(regressions.py slow)
 quorate_python_tests(causes.py quick INTEGRATION Pitfalls Suites EXTENDED Programs Signals)
 quorate_python_tests(durable.py integration EXTENDED Kinds)
-quorate_python_tests(servers.py quick)
+quorate_python_tests(servers.py quick INTEGRATION Outputs StatedPlatform)

@@ -211,10 +211,11 @@ class Platforms(MissesCase):
         return re.search(r"(?m)^needs: (.*)", self.read("kept.yaml"))[1]
 
     def runs_on(self, platform, fails, needs):
-        """Returns whether `run` has nothing against the platform."""
+        """Returns whether `run` passes on the platform."""
         self.scenario("a", (f"from: {{seed: 1, build: 0c399d04, fails: {fails}}}\n" if fails else "") +
                       f"needs: {{platform: {needs}}}\nprobe: {{put: 50ms}}\nuntil: 100ms")
-        return "this scenario needs" not in self.shell(f"quorate run a.yaml --on {platform}")
+        done = self.attempt("run", "a.yaml", "--on", platform, code=0, or_code=UNDECIDED)
+        return done.returncode == 0
 
     def test_a_recording_names_the_server_only_if_the_failure_may_be_its_bug(self):
         fails = "timeline: [{ctl: get a, expect: {contains: never}}]"

@@ -226,12 +226,12 @@ class Needs(Case):
             with self.subTest(options):
                 self.shell(f"quorate record {name}.yaml -o kept/file.yaml {options}")
                 self.shell(f"quorate campaign kept --seeds 1 {options}")
-                self.assertIn(lack, self.shell("quorate campaign kept --seeds 1 --brief --junit j.xml", UNDECIDED))
+                self.assertIn(lack, self.shell("quorate campaign kept --on sim --seeds 1 --brief --junit j.xml", UNDECIDED))
                 self.assertTrue(self.failed_in_junit("j.xml"))
-                self.shell("quorate campaign kept --seeds 1 --baseline sim", 125)
-                self.assertIn(lack, self.shell("rm -f *.db; quorate campaign kept --seeds 1 --db a.db >log;"
+                self.shell("quorate campaign kept --on sim --seeds 1 --baseline sim", 125)
+                self.assertIn(lack, self.shell("rm -f *.db; quorate campaign kept --on sim --seeds 1 --db a.db >log;"
                                                "quorate merge --verdict -o all.db a.db", UNDECIDED))
-        self.assertIn("needs --on sim:etcd", self.shell("quorate run kept/file.yaml"))
+        self.assertIn("needs --on sim:etcd", self.shell("quorate run kept/file.yaml --on sim", UNDECIDED))
 
     def test_the_recording_of_a_failure_also_runs_with_its_own_seed(self):
         self.scenario("bad", FAILS)

@@ -18,8 +18,8 @@ enum needed_input {
  * and still has the needs of the scenario that ran. */
 struct needs needs_of_recording(const struct scenario *s, const struct target *target,
                                 const struct app_commands *apps);
-/* Returns false if these inputs lack something that the scenario needs, and then appends
- * `PATH:LINE:COLUMN: text`, without a line feed. */
+/* Returns false if these inputs lack something that the scenario needs, and then appends what
+ * that is, without a place or line feed. */
 bool needs_are_met(const struct scenario *s, const struct target *target,
                    const struct app_commands *apps, struct buf *why);
 

@@ -110,6 +110,12 @@ struct origin {
     struct text_list copied_flags; /* the names of those `flags` that its command line gave */
 };
 
+/* `on`: see scenario/stated_platform.h. */
+struct stated_platform {
+    const char *name; /* one of platform_names; NULL: the file states none */
+    struct position at;
+};
+
 /* `needs`: see scenario/needs.h. */
 struct needs {
     bool given;
@@ -214,6 +220,7 @@ struct scenario {
     bool avoids_known_bugs; /* `avoid: known-bugs`: the seed adds to `avoided` */
     uint64_t avoided;       /* a set of enum bug_trigger (rules/triggers.h) */
     struct origin from;
+    struct stated_platform on;
     struct needs needs;
     struct checkpoint_spec checkpoint;
     /* `machines`: how long a message or a sync takes at most without faults; 0: by default */

@@ -235,10 +235,12 @@ static void test_a_campaign_that_stops_at_an_inherited_failure_is_not_green(void
         campaign("always", "--seeds 1..1 --max-failures 1 --baseline sim:store=always"), 0);
     write_file("own.yaml", "version: 2\nscenario: own\nmembers: 1\nuntil: 1s\n"
                            "timeline: [{ctl: member list}]\n");
-    assert_int_equal(
-        quorate("campaign t.yaml own.yaml etcd-first-boot-interrupted --seeds 1 --brief "
-                "--baseline sim:store=never --junit u.xml"),
-        125);
+    assert_int_equal(shell("mkdir more && cp t.yaml more && "
+                           "echo etcd/etcd-first-boot-interrupted.yaml >more/campaign.include"),
+                     0);
+    assert_int_equal(quorate("campaign more own.yaml --on sim --seeds 1 --brief "
+                             "--baseline sim:store=never --junit u.xml"),
+                     125);
     assert_says("1 shipped scenario cannot run on this server or with these options:\n");
     assert_says("failpoints need");
     assert_says("1 scenario cannot run on the baseline:\n     own.yaml:");

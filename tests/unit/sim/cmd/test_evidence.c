@@ -272,7 +272,8 @@ static void test_a_run_that_is_cut_short_blames_no_flag(void **state)
     (void)state;
     assert_int_equal(quorate("scenario new failover"), 0);
     for (int events = 300; events <= 1500; events += 200) {
-        assert_int_equal(shell("%s run failover.yaml --max-events %d", QUORATE_BIN, events), 8);
+        assert_int_equal(
+            shell("%s run failover.yaml --on sim --max-events %d", QUORATE_BIN, events), 8);
     }
 }
 

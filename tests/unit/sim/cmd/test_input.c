@@ -17,10 +17,10 @@ static void test_each_scenario_of_a_folder_is_run_or_named(void **state)
     write_file("all/README.md", HEAD "scenario: example\n");
     assert_int_equal(quorate("campaign all --seeds 1"), 7);
     assert_says("2 scenarios, 2 runs");
-    assert_says("all/c.yaml.txt is not run: its name does not end in .yaml or .yml\n");
-    assert_says("all/.d.yaml is not run: its name begins with a dot\n");
+    assert_says("NOT TESTED  all/c.yaml.txt\n     its name does not end in .yaml or .yml;");
+    assert_says("NOT TESTED  all/.d.yaml\n     its name begins with a dot;");
     assert_says("all/compose.yml is not run: it has neither");
-    assert_says("all/link is not run: No such file");
+    assert_says("NOT TESTED  all/link\n     No such file");
     assert_null(strstr(output, "README"));
     assert_int_equal(quorate("scenario list all/below"), 0);
     assert_says("quorate run all/below/b.yml\n");

@@ -112,7 +112,8 @@ struct campaign_options {
     int64_t time_ns; /* wall time of the campaign after which no further run begins; 0: no limit */
     int64_t longest_ns; /* up to this time, time_ns is extended to avoid a gap (gaps.h) */
     bool checks_gaps;
-    uint64_t failures_max; /* number of failures after which the campaign ends; 0: no limit */
+    bool follows_scenarios; /* the user has not named `target`, so no `on` may contradict it */
+    uint64_t failures_max;  /* number of failures after which the campaign ends; 0: no limit */
     const char *build;
     const char *db; /* path of the results file; NULL: only failed runs are stored */
     /* The test of `quorate test` to which the runs, shards and open failures belong; NULL: none. It
@@ -176,6 +177,9 @@ int campaign_add(struct campaign *c, const char *path, struct buf *mistakes) MUS
  * after those calls. A scenario that the campaign already has only gets its weight. Fails like
  * campaign_add. */
 int campaign_add_included(struct campaign *c, struct buf *mistakes) MUST_CHECK;
+/* Returns the files that campaign_add and campaign_add_included read for these paths, without the
+ * lines that apply only to a store. It reads none of them, and ignores errors. */
+struct text_list campaign_list_files(struct text_list paths, struct mem *mem);
 /* Returns the messages for the scenarios that the last campaign_add has left out only because a
  * program lacks their failpoints. */
 struct slice campaign_lacking_failpoints(const struct campaign *c);
@@ -225,7 +229,11 @@ bool campaign_unfinished(const struct campaign *c);
  * probe that runs have to reach was never reached, the verdict is at least "unmet"; if a signal or
  * an error has ended the campaign early, at least "unfinished". */
 enum verdict campaign_worst(const struct campaign *c);
-/* Returns the exit code of the program for that verdict. */
+/* To be called before the summary is written, if a file that the user has asked for could not be.
+ */
+void campaign_note_output_error(struct campaign *c);
+/* Returns the exit code of the program for that verdict. After an error of its results file or of
+ * another output, a campaign that has passed gets that of invalid input. */
 int campaign_exit(const struct campaign *c);
 
 struct resultdb;

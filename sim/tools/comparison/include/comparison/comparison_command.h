@@ -17,6 +17,7 @@ struct comparison_command {
     uint64_t real_runs; /* 0: one for each seed */
     bool json;
     bool csv;
+    bool has_output_error; /* --db lacks some runs */
     struct mem *mem;
     struct messages *messages;
     struct progress_meter *meter;

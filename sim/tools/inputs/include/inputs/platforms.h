@@ -12,6 +12,7 @@
 
 struct platforms {
     struct run_inputs given;
+    const char *stated_at;  /* PATH:LINE of the `on` that has set given.on; NULL: none has */
     bool is_quiet;          /* another process has already warned about these options */
     bool is_relocated;      /* as in struct target */
     struct slice generated; /* as in struct chart_options */

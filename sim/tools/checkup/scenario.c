@@ -137,7 +137,8 @@ void play_begin(const struct checkup *c, struct play *play, const char *title, s
     play->title = title;
     play->has_data = v.bytes > 0;
     buf_init(out, c->mem);
-    buf_printf(out, "version: 2\nscenario: %s\nabout: ", play->name);
+    buf_printf(out, "version: 2\nscenario: %s\n%sabout: ", play->name,
+               c->target != NULL ? "on: sim:etcd\n" : "");
     add_quoted(out, title);
     buf_printf(out, "\nmembers: %zu\nleader: n%zu\n", members, p->leader + 1);
     for (size_t i = 0; i < p->count; i++) {

@@ -52,7 +52,7 @@ FLAGS = {
     "metrics": ("metrics: extensive", "", "flag/ignored"),
     "auth-token-ttl": ("auth-token-ttl: 1", steps(*AUTH, f"via: n1, calls: [{GET}, 4s, {GET}]"), "limit/token"),
     "auth-token": ("auth-token: 'jwt,sign-method=RS256,priv-key=jwt.key'", steps(*AUTH, f"calls: [{GET}]"), "flag/ignored"),
-    "auth-strict": ("auth-strict: true", steps(*AUTH, "at: 5s, ctl: lease timetolive 1"), "auth/permitted"),
+    "auth-strict": ("auth-strict: false", steps(*AUTH, "at: 5s, calls: [Status: {}]"), "flag/ignored"),
     "experimental-watch-progress-notify-interval": (
         "watch-progress-notify-interval: 200ms",
         PUTS + steps("calls: [Watch: {create_request: {key: other, progress_notify: true}}, 12s]"), "watch/"),

@@ -14,8 +14,8 @@ enum caller {
 
 struct rule {
     const ProtobufCMessageDescriptor *request;
-    enum caller usual;
-    enum caller strict; /* with --auth-strict, as in etcd 3.4.45 */
+    enum caller lax;    /* with --auth-strict=false */
+    enum caller strict; /* as in etcd 3.4.45 */
 };
 
 /* LeaseKeepAlive is a stream, and checks its caller itself. */
@@ -74,7 +74,7 @@ bool access_admits(struct grpc_call *call, const ProtobufCMessage *request, stru
     if (rule == NULL) {
         return !access_postponed(call, bytes);
     }
-    enum caller needed = rpc_server(call)->config.auth_strict ? rule->strict : rule->usual;
+    enum caller needed = rpc_server(call)->config.auth_strict ? rule->strict : rule->lax;
     if (needed == ANYBODY) {
         access_touch(call);
         return true; /* even with an invalid token */

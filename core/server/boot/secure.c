@@ -78,11 +78,32 @@ static int open_one(struct server *server, const struct config_urls *urls,
     return open_files(server, options, tls, why, why_size);
 }
 
+/* Returns the error for a flag that requires certificates, although no URL can ask for one; NULL if
+ * there is no such flag. */
+static const char *unenforceable_flag(const struct server_config *config)
+{
+    const bool has_secure_client_url =
+        first_secure(&config->listen_client) != NULL || first_secure(&config->listen_http) != NULL;
+    if (config->client_tls.client_auth && !has_secure_client_url) {
+        return "--client-cert-auth cannot be enforced, because no client URL has https; use https "
+               "in --listen-client-urls, or remove the flag";
+    }
+    if (config->peer_tls.client_auth && first_secure(&config->listen_peer) == NULL) {
+        return "--peer-client-cert-auth cannot be enforced, because no peer URL has https; use "
+               "https in --listen-peer-urls, or remove the flag";
+    }
+    return NULL;
+}
+
 bool secure_open(struct server *server)
 {
     const struct server_config *config = &server->config;
     struct env_tls_options peers = config->peer_tls;
     char why[640];
+    if (unenforceable_flag(config) != NULL) {
+        server_fatal(server, unenforceable_flag(config));
+        return false;
+    }
     peers.check_address = !config->peer_skip_address;
     /* A member without https in its own URLs may still have to connect to a member that has it. */
     int rv = open_one(server, &config->listen_peer, peers, config->peer_auto_tls ? "peer" : NULL,

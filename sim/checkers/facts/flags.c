@@ -29,7 +29,7 @@ static const struct flag_row {
 } rows[] = {
 #define SAME_AS_ZERO(value) .initial = (value), .zero = (value)
     {"add-with-quorum", SWITCH, .initial = "false"},
-    {"auth-strict", SWITCH, .initial = "false"},
+    {"auth-strict", SWITCH, .initial = "true"},
     {"auth-token", TEXT, .initial = "simple"},
     {"auth-token-ttl", NUMBER, SAME_AS_ZERO("300")},
     {"auto-compaction-mode", TEXT, SAME_AS_ZERO("periodic")},

@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "journal/call_parts.h"
 #include "journal/halt.h"
 #include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
@@ -336,6 +337,22 @@ static void check_reported_work(const struct facts *facts)
     }
 }
 
+/* The checker of responses accepts a refusal of these calls, because releases of etcd differ. */
+static void check_lax_authorization(struct journal *journal)
+{
+    if (!journal->system->imitates_etcd || !flag_is_always(journal, "auth-strict", "false")) {
+        return;
+    }
+    ARRAY_EACH (call, journal->calls.calls) {
+        const bool is_open = call->method == METHOD_MEMBER_LIST || call->method == METHOD_STATUS;
+        if (is_open && call_has_error(call, ERR_ETCD_USER_EMPTY, journal->mem) &&
+            member_of(journal, call) != SIZE_MAX) {
+            demand(journal, false, member_of(journal, call), "auth-strict",
+                   "it asks for a user before it tells its status or members");
+        }
+    }
+}
+
 void check_flag_effects(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -348,6 +365,7 @@ void check_flag_effects(const struct facts *facts)
             check_token(journal, call, member_of(journal, call));
         }
     }
+    check_lax_authorization(journal);
     if (!facts_are_polled(facts)) {
         check_reported_work(facts);
     }

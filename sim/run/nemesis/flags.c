@@ -102,7 +102,7 @@ static const struct flag_draw draws[] = {
     {"auth-token",
      "jwt,sign-method=RS256,priv-key=jwt.key jwt,sign-method=ES256,priv-key=jwt.key,ttl=2s - - - -",
      .applies = is_operated_built_in},
-    {"auth-strict", "true - - -", .applies = is_operated_built_in},
+    {"auth-strict", "- - - false", .applies = is_operated_built_in},
     {"experimental-watch-progress-notify-interval", "200ms -", .applies = is_operated_built_in},
     {"experimental-initial-corrupt-check", "true - - -", .applies = is_operated_built_in},
     {"experimental-enable-lease-checkpoint", "true - -", .applies = is_operated_built_in},

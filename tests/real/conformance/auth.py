@@ -36,7 +36,8 @@ def main():
     with cluster.Cluster(sys.argv[1], on_disk=False) as ours, cluster.Cluster("etcd") as theirs:
         ours.allow_for_logins()
         theirs.allow_for_logins()
-        sides = Side(ours), Side(theirs)
+        # Debian's etcd is older than the rules of --auth-strict, which permissions.py tests.
+        sides = Side(ours, "--auth-strict=false"), Side(theirs)
         for command in commands.lines(commands.AUTH):
             if "-w protobuf" in command:
                 continue  # the encoded answer contains the IDs of cluster and member, which differ

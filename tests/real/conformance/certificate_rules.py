@@ -172,6 +172,23 @@ def check_warning_of_open_urls(machine):
         assert ("admits connections without a certificate" in member.log()) == (scheme == "http"), member.log()
 
 
+def check_certificates_that_no_url_can_require(machine):
+    for side, section in ("", "client"), ("peer-", "peer"):
+        flag = f"{side}client-cert-auth"
+        files = [f"--{side}cert-file=node.crt", f"--{side}key-file=node.key", f"--{side}trusted-ca-file=ca.crt"]
+        variable = "ETCD_" + flag.upper().replace("-", "_")
+        forms = {"flag": ([*files, "--" + flag], {}),
+                 "variable": (files, {"wrapper": ("env", variable + "=true")}),
+                 "file": ([], {"file": f"{section}-transport-security: {{client-cert-auth: true}}\n"})}
+        for form, (flags, how) in forms.items():
+            member = single.Member(machine, f"unenforced-{section}-{form}")
+            assert not member.start(*flags, **how) and f"--{flag} cannot be enforced" in member.log(), member.log()
+    member = single.Member(machine, "partly-enforced")
+    member.settings["listen-client-urls"] += f",https://127.0.0.1:{member.spare_port}"
+    assert member.start(*TLS) and "admits connections without a certificate" in member.log(), member.log()
+    member.stop()
+
+
 def main():
     for server in (sys.argv[1], "etcd"):
         with cluster.Cluster(server, on_disk=False) as machine:
@@ -185,6 +202,7 @@ def main():
                 check_servers(machine, ca, sys.argv[2])
                 check_several_revocation_lists(machine, ca)
                 check_warning_of_open_urls(machine)
+                check_certificates_that_no_url_can_require(machine)
                 check_key_of_another_type(machine)
 
 

@@ -122,7 +122,7 @@ def sign(claims):
 
 
 def check_early_renewals(member):
-    """With --auth-strict, renewals wait until the member has the revision of the users that their token names."""
+    """Renewals wait until the member has the revision of the users that their token names."""
     root = member.login("root")
     revision = json.loads(base64.urlsafe_b64decode(root.split(".")[1] + "=="))["revision"]
     clients = {user: member.connect() for user in ("late", "absent")}
@@ -141,14 +141,12 @@ def signed_tokens(machine):
     member.add_root()
     member.api("auth/enable", {})
     assert ctl(member, "alarm disarm") == "Error: etcdserver: user name is empty"
-    assert ctl(member, "alarm list") == ctl(member, "--user=root:p alarm disarm") == ""
+    assert ctl(member, "--user=root:p alarm list") == ctl(member, "--user=root:p alarm disarm") == ""
     now = time.time()
     for claims, want in ((f'"exp":{now + 900},"nbf":{now - 1},"iat":-1', 200), ('"exp":1e30', 200), ('"exp":-1', 401),
                          (f'"exp":{now - 1}', 401), (f'"nbf":{now + 900}', 401), (f'"iat":{now + 900}', 401),
                          ('"nbf":"0"', 401), (r'"n\u0062f":9e9', 401), ('"username":"absent"', 401)):
         assert member.ask("/v3/kv/range", {"key": "aw=="}, token=sign(claims))[0] == want, claims
-    member.stop()
-    assert member.start("--auth-token=jwt,sign-method=HS256,priv-key=secret", "--auth-strict")
     check_early_renewals(member)
     return member
 

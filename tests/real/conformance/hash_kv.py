@@ -29,14 +29,14 @@ def hash_at(machine, port, revision):
 class Side:
     """A cluster with one member, of quorated or of etcd."""
 
-    def __init__(self, machine):
+    def __init__(self, machine, *flags):
         self.machine = machine
         client, peer = cluster.free_ports(2)
         self.port = client
         urls = [f"http://127.0.0.1:{client}", f"http://127.0.0.1:{peer}"]
         machine.start("m0", ["--name", "m0", "--data-dir", "m0.etcd", "--listen-client-urls", urls[0],
                              "--advertise-client-urls", urls[0], "--listen-peer-urls", urls[1],
-                             "--initial-advertise-peer-urls", urls[1], "--initial-cluster", "m0=" + urls[1]])
+                             "--initial-advertise-peer-urls", urls[1], "--initial-cluster", "m0=" + urls[1], *flags])
         machine.healthy(client)
 
     def run(self, command):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Calls every method as every kind of caller while authentication is enabled, with gRPC and with the JSON API, with and
-without --auth-strict.
+"""Calls every method as every kind of caller while authentication is enabled, with gRPC and with the JSON API, by default
+and with --auth-strict=false.
 
     permissions.py SERVER
 """
@@ -25,7 +25,7 @@ KEY, ELECTION = {"key": "aw=="}, {"name": "a2U="}
 LEADER = {"leader": {"name": "a2U=", "key": "a2UvOQ==", "rev": 1, "lease": 9}}
 NOBODY = {"name": "absent"}
 
-# (method, request, least caller, least caller with --auth-strict). Lease 1 has keys, lease 9 does not exist.
+# (method, request, least caller with --auth-strict=false, least caller). Lease 1 has keys, lease 9 does not exist.
 RULES = [
     ("Range", KEY, WRITER, WRITER), ("Put", KEY, WRITER, WRITER), ("DeleteRange", KEY, WRITER, WRITER),
     ("Txn", {"success": [{"request_put": KEY}]}, WRITER, WRITER),
@@ -108,7 +108,8 @@ def prepare(machine, strict):
     """Returns a member with users, and the callers, those with the fewest rights first."""
     member = single.Member(machine, f"strict-{strict}")
     member.settings["listen-client-urls"] += f",https://127.0.0.1:{member.spare_port}"
-    assert member.start(f"--auth-strict={strict}", "--cert-file=root.crt", "--key-file=root.key", "--trusted-ca-file=ca.crt",
+    flags = [] if strict else ["--auth-strict=false"]
+    assert member.start(*flags, "--cert-file=root.crt", "--key-file=root.key", "--trusted-ca-file=ca.crt",
                         "--client-cert-auth", "--quota-backend-bytes=100000"), member.log()
     member.add_root()
     for user in ("guest", "writer", "deleted", "holder"):
@@ -148,7 +149,7 @@ def check_side_effects(member, callers):
 
 
 def check_open_stream(member, root, strict):
-    """A stream of renewals ends with its token or its user only under --auth-strict."""
+    """A stream of renewals ends with its token or its user, unless --auth-strict is false."""
     requests = queue.Queue()
     holder = Caller(member, "holder", USER, token=member.login("holder"))
     call = holder.stream("LeaseKeepAlive", iter(requests.get, None))

@@ -167,7 +167,8 @@ class Credentials(Case):
     def test_renewals_of_a_lease_do_not_hide_refused_writes(self):
         line = ("w=id=$(quoratectl lease grant 2 | cut -d' ' -f2); quoratectl lease keep-alive $id & "
                 "while sleep 1; do quoratectl put a 1; done")
-        calls, outcome = json_run(self, "", line, "at: 500ms, " + LOGIN[0].partition(", ")[2], *LOGIN[1:], more="until: 12s")
+        calls, outcome = json_run(self, "", line, "at: 500ms, " + LOGIN[0].partition(", ")[2], *LOGIN[1:],
+                                  more="until: 12s\nflags: {auth-strict: false}")
         self.assertGreater(calls["calls_served"], 10)
         self.assertGreater(calls["longest_unserved_ns"], 9e9)
         self.assertEqual(set(outcome["harms"]), {"app_unserved_ns", "app_failed_calls"})

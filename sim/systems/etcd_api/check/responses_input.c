@@ -1,7 +1,11 @@
 /* Gives the calls of a run to the checker of answers, with what is known of members and flags. */
+#define _GNU_SOURCE /* for strverscmp */
+#include <string.h>
+
 #include "base/duration.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "base/version.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
 #include "journal/servers.h"
@@ -12,6 +16,8 @@
 
 #define ROUNDS_MAX 16 /* how often a history is checked again after a known bug */
 #define PROOFS_MAX 3  /* of a run's failures; the search for each takes up to seconds */
+
+#define LAST_LAX_QUORATED "quorated 0.12.0"
 
 /* Returns the largest sum of the jumps of one clock in this time that were too short to be noticed.
  * etcd notices none: it relies on its monotonic clock. */
@@ -229,6 +235,19 @@ static bool is_stock_etcd(const struct journal *journal)
     return journal->options.target != NULL && journal->options.target->etcd;
 }
 
+/* True if the run has an earlier release of quorated, in which --auth-strict is off by default. */
+static bool has_lax_release(const struct journal *journal)
+{
+    for (size_t i = 0; journal_server_version(journal, i) != NULL; i++) {
+        const char *version = journal_server_version(journal, i);
+        const bool is_this_release = strcmp(version, "quorated " QUORATE_VERSION) == 0;
+        if (!is_this_release && strverscmp(version, LAST_LAX_QUORATED) <= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_auth_strict(const struct journal *journal)
 {
     if (is_stock_etcd(journal)) {
@@ -238,7 +257,10 @@ static bool is_auth_strict(const struct journal *journal)
         }
         return strict;
     }
-    return flag_is_always(journal, "auth-strict", "true");
+    const bool is_given =
+        member_flag(&journal->s->members[0], &journal->s->flags, "auth-strict") != NULL;
+    return flag_is_always(journal, "auth-strict", "true") &&
+           (is_given || !has_lax_release(journal));
 }
 
 static const struct call *call_at(const struct journal *journal, uint32_t index)

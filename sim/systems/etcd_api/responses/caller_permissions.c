@@ -12,10 +12,10 @@ enum caller {
     ROOT
 };
 
-/* The least that a successful call needs: on quorated by default, and on the newest etcd or with
- * --auth-strict. */
+/* The least that a successful call needs: on quorated with --auth-strict=false, and on the newest
+ * etcd or quorated. */
 struct demand {
-    enum caller usual;
+    enum caller lax;
     enum caller strict;
 };
 
@@ -52,7 +52,7 @@ bool caller_is_checked(const struct permission_query *q)
 enum deviation_kind caller_deviation(const struct verifier *a, const struct permission_query *q)
 {
     const struct call *call = q->x->call;
-    if (!a->facts->etcd || q->error != 0 || demand_of(q).usual != USER) {
+    if (!a->facts->etcd || q->error != 0 || demand_of(q).lax != USER) {
         return DEVIATION_NONE;
     }
     if (call->method == METHOD_LEASE_TIME_TO_LIVE) {
@@ -96,7 +96,7 @@ int caller_permit(struct verifier *a, const struct permission_query *q,
     bool has_user = call->route->user != NULL;
     int not_root = model_permit_root(auth, call->route->user);
     if (q->error == 0) {
-        enum caller needed = a->facts->auth_strict ? demand_of(q).strict : demand_of(q).usual;
+        enum caller needed = a->facts->auth_strict ? demand_of(q).strict : demand_of(q).lax;
         bool is_refused = needed == ROOT || (needed == USER && !has_user);
         return is_refused && !q->unguarded ? not_root : permit_keys(a, q, auth);
     }

@@ -131,7 +131,7 @@ static const char *read_source(struct database *db, struct source *file)
     db->sampled = file->bytes > DATABASE_BYTES_MAX;
     db->has_checksum = file->bytes % SECTOR_BYTES == SHA256_DIGEST_SIZE;
     if (db->has_checksum) {
-        if (!db->sampled && !has_right_checksum(file)) {
+        if (!has_right_checksum(file)) {
             db->corrupt = true;
             return "the backup is corrupt: its checksum is wrong; take a new one";
         }

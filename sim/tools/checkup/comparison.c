@@ -86,6 +86,19 @@ static bool differ_unexplained(const struct member_status *a, const struct membe
            !is_explained;
 }
 
+/* True if a member is far ahead of the leader, and no hash shows that it has the leader's data.
+ * Either the cluster was busy between the two responses, or the leader has lost entries. */
+static bool is_ahead_unexplained(const struct profile_member *m,
+                                 const struct profile_member *leader)
+{
+    const bool is_far_ahead = leader->leads && leader->status.index > 0 &&
+                              m->status.index > leader->status.index + THRESHOLD_LAG_ENTRIES;
+    const bool has_same_data = members_hashed_alike(m, leader) &&
+                               m->status.hash == leader->status.hash &&
+                               leader->status.hash_revision >= leader->status.revision;
+    return is_far_ahead && !has_same_data;
+}
+
 const char *comparison_doubt(const struct profile *p)
 {
     for (size_t i = 0; i < p->total; i++) {
@@ -97,6 +110,13 @@ const char *comparison_doubt(const struct profile *p)
                                    "Cannot tell: %s and %s have different hashes, but only `-w "
                                    "json` shows whether a write or a compaction explains that.",
                                    a->name, b->name);
+            }
+            if (is_ahead_unexplained(a, b)) {
+                return text_printf(p->mem,
+                                   "Cannot tell: %s is %llu entries ahead of the leader %s, and "
+                                   "only hashes show whether they have the same data.",
+                                   a->name, (unsigned long long)(a->status.index - b->status.index),
+                                   b->name);
             }
         }
     }

@@ -304,8 +304,7 @@ enum answer_status checkup_status(const struct checkup *c)
     if (findings_first_open(c->state) != NULL) {
         return MAX(worst, ANSWER_ACT);
     }
-    bool is_open = c->profile->unread_files > 0 || findings_doubt(c->state) != NULL;
-    return is_open ? MAX(worst, ANSWER_UNKNOWN) : worst;
+    return findings_are_undecided(c->state) ? MAX(worst, ANSWER_UNKNOWN) : worst;
 }
 
 int checkup_exit(const struct checkup *c)

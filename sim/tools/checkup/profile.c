@@ -109,9 +109,7 @@ int profile_take_backup(struct profile *p, const char *path, struct buf *why)
     p->authentication = db->authentication ? USAGE_SEEN : USAGE_NONE;
     p->leases = db->leases > 0 ? USAGE_SEEN : p->leases;
     if (db->sampled) {
-        profile_note(p, PROFILE_WARNING,
-                     "%s is over 256MiB: its checksum was not verified, and only its first keys "
-                     "were counted",
+        profile_note(p, PROFILE_WARNING, "%s is over 256MiB, so only its first keys were counted",
                      path);
     }
     profile_note(p, path,

@@ -197,14 +197,11 @@ static const char *origin_difference(const struct profile_member *a, const struc
     return is_left_out ? "were separated by a restore or --force-new-cluster" : NULL;
 }
 
-/* The members are asked one after the other, so one that responds may be a little ahead. */
+/* The members are asked one after the other, so the index of one that responds proves nothing. */
 static bool is_ahead_of_leader(const struct profile_member *m, const struct profile_member *leader)
 {
-    if (!leader->leads || leader->status.index == 0) {
+    if (!leader->leads || leader->status.index == 0 || profile_member_responds(m)) {
         return false;
-    }
-    if (profile_member_responds(m)) {
-        return m->status.index > leader->status.index + THRESHOLD_LAG_ENTRIES;
     }
     return (m->log.commit_index > leader->status.index && !m->log.starts_after_status) ||
            (leader->revision > 0 && m->disk.revision > leader->revision);

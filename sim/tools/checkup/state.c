@@ -131,7 +131,8 @@ static bool shows_no_problem(const struct cluster_state *s)
            p->roster == ROSTER_CERTAIN && p->history.errors.count == 0 && unread_lines(p) == 0;
 }
 
-const char *findings_doubt(const struct cluster_state *s)
+/* Returns a sign of trouble that is too weak for a finding; NULL: there is none. */
+static const char *sign_of_trouble(const struct cluster_state *s)
 {
     const struct profile *p = s->profile;
     if (p->has_shared_id && p->count == 1) {
@@ -146,6 +147,34 @@ const char *findings_doubt(const struct cluster_state *s)
         }
     }
     return comparison_doubt(p);
+}
+
+/* Returns why a file that the user gave leaves a doubt; NULL: none does. */
+static const char *doubt_about_files(const struct cluster_state *s)
+{
+    if (s->profile->unread_files > 0) {
+        return "Cannot tell: some files could not be read.";
+    }
+    if (unread_lines(s->profile) > 0) {
+        return "Cannot tell: some lines of the logs could not be read in full.";
+    }
+    return sign_of_trouble(s);
+}
+
+/* True if the files show all voters, and of each that it is up or has a problem. */
+static bool shows_every_voter(const struct cluster_state *s)
+{
+    const struct profile *p = s->profile;
+    bool are_observed = true;
+    for (size_t i = 0; i < p->count; i++) {
+        are_observed &= p->members[i].health != HEALTH_UNKNOWN;
+    }
+    return p->roster == ROSTER_CERTAIN && (has_problem(s) ? are_observed : findings_show_all_up(s));
+}
+
+bool findings_are_undecided(const struct cluster_state *s)
+{
+    return doubt_about_files(s) != NULL || (s->profile->has_status_file && !shows_every_voter(s));
 }
 
 struct health_caveat findings_caveat(const struct cluster_state *s)
@@ -173,7 +202,7 @@ struct health_caveat findings_caveat(const struct cluster_state *s)
 
 bool findings_show_health(const struct cluster_state *s)
 {
-    return shows_no_problem(s) && findings_doubt(s) == NULL;
+    return shows_no_problem(s) && sign_of_trouble(s) == NULL;
 }
 
 /* Appends " It was founded at TIME, and has revision N.", as far as the files show that. A user who
@@ -228,21 +257,15 @@ const char *findings_headline(const struct cluster_state *s)
                            f->severity == SEVERITY_CRITICAL ? "Act now" : "Needs attention",
                            f->title);
     }
-    if (has_problem(s)) {
-        return "The files show only problems that you have accepted.";
-    }
-    if (s->profile->unread_files > 0) {
-        return "Cannot tell: some files could not be read.";
+    if (doubt_about_files(s) != NULL) {
+        return doubt_about_files(s);
     }
     const struct profile *p = s->profile;
     const char *outages = history_outages(p);
-    if (unread_lines(p) > 0) {
-        return "Cannot tell: some lines of the logs could not be read in full.";
+    if (has_problem(s) && !findings_are_undecided(s)) {
+        return "The files show only problems that you have accepted.";
     }
-    if (findings_doubt(s) != NULL) {
-        return findings_doubt(s);
-    }
-    if (p->history.errors.count > 0) {
+    if (p->history.errors.count > 0 && !findings_are_undecided(s)) {
         return "The members are up now, but their logs show earlier errors.";
     }
     if (outages != NULL && findings_show_health(s)) {

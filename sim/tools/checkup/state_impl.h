@@ -22,8 +22,8 @@ const struct state_finding *findings_of_question(const struct cluster_state *s,
 const struct state_finding *findings_first_open(const struct cluster_state *s);
 /* True if the voters that the files show are up, and have a leader. */
 bool findings_show_all_up(const struct cluster_state *s);
-/* Returns a sign of trouble that is too weak for a finding; NULL: there is none. */
-const char *findings_doubt(const struct cluster_state *s);
+/* True if a file is unreadable or leaves a doubt, or if a status does not show all voters. */
+bool findings_are_undecided(const struct cluster_state *s);
 /* True if nothing speaks against an all-clear. */
 bool findings_show_health(const struct cluster_state *s);
 /* A reason to check the keys even of a healthy cluster. Both fields are NULL if there is none. */

@@ -445,6 +445,7 @@ int profile_take_status(struct profile *p, const char *path, struct slice text, 
     struct reading r = {.p = p, .path = path};
     struct paste paste;
     paste_read(&paste, p->mem, &p->ids, text);
+    p->has_status_file = true;
     p->no_space_alarm |= has(paste.plain, "NOSPACE");
     p->corrupt_alarm |= has(paste.plain, "CORRUPT");
     ARRAY_EACH (line, paste.lines) {

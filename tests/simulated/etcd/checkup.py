@@ -270,6 +270,9 @@ class Data(Case):
         with open(self.dir / large, "r+b") as file:
             file.truncate(8 << 30)
         self.assertEqual(self.cluster("--backup", large), self.cluster("--backup", backup))
+        with open(self.dir / large, "r+b") as file:
+            file.truncate((257 << 20) + 32)  # its last 32 bytes are the checksum
+        self.assertIn("checksum is wrong", self.refusal("checkup", "--backup", large))
         damaged = self.file(backup.read_bytes().replace(b"hunter2", b"hunter3"))
         self.assertIn("checksum is wrong", self.refusal("checkup", "--backup", damaged))
         self.assertIn("<h1>Needs attention: the backup is corrupt", (self.dir / "checkup/index.html").read_text())

@@ -155,7 +155,8 @@ class Forms(Case):
     def test_a_bad_member_list_is_refused_alone_and_ignored_beside_a_status(self):
         for members, flaw in (MEMBERS[:-25], "member list is cut"), (MEMBERS + MEMBERS.split("\n", 1)[1], "member lists that differ"):
             self.assertIn(flaw, self.refusal("checkup", self.write("list.txt", members)))
-            self.assertRegex(self.quorate("checkup", self.write("status.txt", TABLE + members), "--only", "state"), flaw.replace(" ", r"\s+"))
+            said = self.quorate("checkup", self.write("status.txt", TABLE + members), "--only", "state", code=6)
+            self.assertRegex(said, flaw.replace(" ", r"\s+"))
             self.assertFalse(self.state(TABLE + members)["healthy"])
             self.assert_healthy(MEMBERS, TABLE + members)
 

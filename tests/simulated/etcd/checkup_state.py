@@ -95,6 +95,36 @@ class Members(Case):
         self.files["status"] = '[{"Endpoint":'
         self.assertEqual(self.checkup("--only", "state").returncode, 6)
 
+    def test_a_status_that_does_not_show_all_members_is_undecided(self):
+        self.write("members", self.files["members"])
+        rows = [f"http://{name}:2379, {id:x}, 3.5.30, 20 kB, {str(name == 'ann').lower()}, false, 4, 90, 90,\n"
+                for name, id in IDS.items()]
+        old = [row.replace("3.5.30", "3.5.2") for row in rows]
+        for status, options, headline, code in (
+                (rows, ("--members", "members"), "The cluster is healthy", 0),
+                (rows[:2], ("--members", "members"), "Cannot tell: the files do not show", 6),
+                (rows, (), "Cannot tell: the members in the files are up", 6),
+                (old, ("--members", "members", "--accept", "old-version"), "The files show only problems", 0),
+                (old[:2], ("--members", "members", "--accept", "old-version"), "Cannot tell: the files do not show", 6)):
+            self.write("status", "".join(status))
+            done = self.attempt("checkup", "--status", "status", "--only", "state", *options)
+            self.assertEqual((done.stdout[:len(headline)], done.returncode), (headline, code))
+
+    def test_only_hashes_decide_about_a_follower_that_is_far_ahead(self):
+        self.status["cy"].update(raftIndex=15500, raftAppliedIndex=15500)
+        for hashes, revision, headline, code in (((), 0, "Cannot tell: cy is 6000 entries ahead", 6),
+                                                 ((5, 5, 5), 8000, "Cannot tell: cy is 6000 entries ahead", 6),
+                                                 ((5, 5, 5), 9000, "The cluster is healthy", 0),
+                                                 ((5, 5, 6), 9000, "Act now", 7)):
+            self.status["cy"]["header"]["revision"] = 15000
+            rows = [{"Endpoint": f"{name}:2379",
+                     "HashKV": {"header": self.status[name]["header"], "hash": hash, "hash_revision": revision}}
+                    for name, hash in zip(IDS, hashes)]
+            if rows:
+                self.files["hashes.txt"] = json.dumps(rows)
+            done = self.checkup("--only", "state")
+            self.assertEqual((done.stdout[:len(headline)], done.returncode), (headline, code))
+
     def test_a_status_without_a_response_is_a_finding(self):
         self.metrics = {}
         for text, title in (('{"level":"warn"}\nError: context deadline exceeded\n', "the status has only an error"),

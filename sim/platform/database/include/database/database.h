@@ -23,7 +23,7 @@ struct database {
     struct mem *mem;
     bool readable;      /* false: `keys` stays empty */
     bool only_metadata; /* no run begins with it, so a backup may exceed DATABASE_BYTES_MAX */
-    bool sampled;       /* it does: its checksum and most of its records were not read */
+    bool sampled;       /* it does: most of its records were not read */
     bool corrupt;       /* it was rejected, although it begins like a database */
     bool has_checksum;
     uint64_t bytes;

@@ -72,6 +72,7 @@ struct profile {
     bool has_further_members;  /* some IDs or endpoints match no member for certain */
     bool lacks_voters;         /* the roster is unknown, and the assumed voters are left out */
     bool has_only_logs;
+    bool has_status_file;
     bool has_shared_id;   /* several endpoints have sent one ID, and may be different servers */
     bool is_split_evenly; /* the files do not tell which of several clusters is the original */
     ARRAY(struct failed_endpoint) failed_endpoints; /* that match no member yet */

@@ -4,6 +4,7 @@
 #include "journal/journal.h"
 #include "journal/renamed_flags.h"
 #include "journal/rule_results.h"
+#include "scenario/replaced_settings.h"
 
 #define WIDTH 100
 
@@ -55,19 +56,31 @@ void journal_rename_flag(struct journal *journal, const char *flag, int line, co
 
 void journal_omit_keys(struct journal *journal, struct text_list keys)
 {
-    struct text_list untested = {0};
+    struct mem *mem = journal->mem;
+    struct text_list replaced = {0};
+    struct text_list dropped = {0};
     for (size_t i = 0; i < keys.count; i++) {
-        if (strcmp(keys.items[i], "name") == 0 || strcmp(keys.items[i], "data-dir") == 0) {
-            rule_exempted(journal, RULE_FLAG, EXEMPTION_REPLACED_KEY);
-        } else {
-            text_list_add(&untested, keys.items[i], journal->mem);
+        const char *key = keys.items[i];
+        if (replacement_of(key) == NOT_REPLACED) {
+            text_list_add(&dropped, key, mem);
+            continue;
+        }
+        rule_exempted(journal, RULE_FLAG, EXEMPTION_REPLACED_KEY);
+        if (strcmp(key, "name") != 0 && strcmp(key, "data-dir") != 0) { /* every file has these */
+            text_list_add(&replaced, key, mem);
         }
     }
-    if (untested.count > 0) {
+    if (replaced.count > 0) {
+        journal_not_done(journal, NOT_DONE_REPLACED, 0,
+                         text_printf(mem, "members run without these keys of --config-file: %s",
+                                     text_list_join(replaced, ", ", mem)));
+    }
+    if (dropped.count > 0) {
         journal_not_done(journal, NOT_DONE_DROPPED, 0,
-                         text_printf(journal->mem,
-                                     "members run without these keys of --config-file: %s",
-                                     text_list_join(untested, ", ", journal->mem)));
+                         text_printf(mem,
+                                     "these parts of --config-file did not reach the members: %s; "
+                                     "correct them, or pass a copy of the file without them",
+                                     text_list_join(dropped, ", ", mem)));
     }
 }
 

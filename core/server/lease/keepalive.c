@@ -115,8 +115,8 @@ static void renew(struct keepalive *stream, int64_t lease)
 {
     struct server *server = stream->pending.server;
     struct auth_who who = {0};
-    /* With --auth-strict=false it is enough to know the ID of the lease: Patroni renews with a token
-     * that has expired, and `etcd grpc-proxy` without any. */
+    /* With --auth-strict=false it is enough to know the ID of the lease: Patroni renews with a
+     * token that has expired, and `etcd grpc-proxy` without any. */
     int rv = server->config.auth_strict ? access_user(stream->pending.call, &who) : 0;
     if (rv != 0) {
         pending_fail(&stream->pending, rv);

@@ -2,11 +2,11 @@
 #include "inputs/etcd_config.h"
 
 #include <fnmatch.h>
-#include <stdio.h>
 
-#include "base/macros.h"
+#include "base/each.h"
 #include "base/text.h"
 #include "messages/user_files.h"
+#include "scenario/replaced_settings.h"
 #include "server/flags.h"
 #include "target/flag_trials.h"
 
@@ -14,38 +14,22 @@
 #define INDENT    12
 #define BYTES_MAX ((size_t)1 << 20)
 
-/* The settings that a run chooses itself. */
-static const struct {
-    const char *why;
-    const char *patterns; /* separated by spaces */
-} chosen[] = {
-    {"the run sets its own members, addresses and directories",
-     "name *-dir *-urls initial-cluster* discovery* socket-* proxy* cors host-whitelist "
-     "*localaddr"},
-    {"a run has TLS only with `tls: true` in its scenario, and makes its own certificates",
-     "*cert* *tls* *key-file *ca-file *crl-file *san-verification cipher-suites"},
-    {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
-};
-
 struct reading {
     const char *path;
     struct target *target;
     struct buf *why;
-    struct buf left_out[COUNT(chosen)];
+    struct buf left_out[NOT_REPLACED];
     struct buf warnings;
-    struct text_list unused; /* the names of all keys that are left out */
+    struct text_list unused; /* the keys and lines that are left out */
     size_t refused;
     bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
 };
 
-static bool matches(const char *patterns, const char *name)
+static bool is_one_of(const char *word, const char *words)
 {
-    char pattern[32];
-    for (struct slice rest = slice_str(patterns); rest.len > 0;) {
-        struct slice word = slice_cut(&rest, ' ');
-        (void)snprintf(pattern, sizeof(pattern), "%.*s", (int)word.len, (const char *)word.ptr);
-        if (fnmatch(pattern, name, 0) == 0) {
+    for (struct slice rest = slice_str(words); rest.len > 0;) {
+        if (slice_eq_str(text_word(&rest), word)) {
             return true;
         }
     }
@@ -124,10 +108,7 @@ static void pass_on(struct reading *r, const char *name, const char *value, size
 static void take(struct reading *r, const char *name, const char *value, size_t line)
 {
     bool known = settings_is_flag(name);
-    size_t group = 0;
-    while (group < COUNT(chosen) && !matches(chosen[group].patterns, name)) {
-        group++;
-    }
+    const enum replacement group = replacement_of(name);
     if (value != NULL && value[0] == '\0') {
         return;
     }
@@ -141,15 +122,16 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         refuse(r, line, name, "this file configures a proxy; pass a member's configuration");
     } else if (strcmp(name, "force-new-cluster") == 0 && strcmp(value, "false") != 0) {
         refuse(r, line, name, "each member would leave the cluster at startup; remove the line");
-    } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
+    } else if (strcmp(name, "auto-compaction-mode") == 0 &&
+               !is_one_of(value, "periodic revision")) {
         refuse(r, line, name, "etcd accepts only periodic or revision");
-    } else if (group < COUNT(chosen) &&
-               !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
+    } else if (group < NOT_REPLACED &&
+               !(r->may_have_tls && is_one_of(name, "client-cert-auth peer-client-cert-auth"))) {
         buf_printf(&r->left_out[group], "%s%s", text_comma(r->left_out[group].len), name);
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
                    r->path, line, name);
-    } else if (matches("config-file version help", name)) {
+    } else if (is_one_of(name, "config-file version help")) {
         buf_printf(&r->warnings,
                    "%s:%zu: %s is left out: it is not valid in a configuration file\n", r->path,
                    line, name);
@@ -198,9 +180,9 @@ static void tell(struct reading *r, struct buf *out)
         buf_printf(&text, "%s--%s=%s", i > 0 ? " " : "", flag->name, flag->value);
     }
     text_wrap(out, text.len > 0 ? buf_cstr(&text) : "none", INDENT, WIDTH - INDENT);
-    for (size_t i = 0; i < COUNT(chosen); i++) {
+    for (size_t i = 0; i < NOT_REPLACED; i++) {
         if (r->left_out[i].len > 0) {
-            buf_printf(&r->left_out[i], " (%s)", chosen[i].why);
+            buf_printf(&r->left_out[i], " (%s)", replacement_reason(i));
             buf_printf(out, "%-*s", INDENT, "  left out");
             text_wrap(out, buf_cstr(&r->left_out[i]), INDENT, WIDTH - INDENT);
         }
@@ -231,7 +213,7 @@ int etcd_config_take(const struct settings *settings, struct target *target, boo
                         .why = why,
                         .may_have_tls = may_have_tls,
                         .warnings = {.mem = why->mem}};
-    for (size_t i = 0; i < COUNT(chosen); i++) {
+    for (size_t i = 0; i < NOT_REPLACED; i++) {
         buf_init(&r.left_out[i], why->mem);
     }
     for (size_t i = 0; i < settings->list.count; i++) {
@@ -250,6 +232,9 @@ int etcd_config_take(const struct settings *settings, struct target *target, boo
     }
     if (r.refused > 0 || !timeouts_fit(&r)) {
         return ERR_USAGE;
+    }
+    ARRAY_EACH (line, settings->gaps) {
+        text_list_add(&r.unused, text_printf(why->mem, "line %zu", *line), why->mem);
     }
     target->omitted_keys = r.unused;
     buf_add_slice(warnings, buf_slice(&settings->notes));

@@ -52,7 +52,11 @@ static const char *argument_at(struct arguments args, size_t i)
 {
     const char *word = i < args.words->count ? args.words->items[i].value : NULL;
     const bool is_passed = args.is_argv && args.is_direct;
-    return word != NULL && (is_passed || !argument_ends_command(word)) ? word : NULL;
+    if (word == NULL || is_passed) {
+        return word;
+    }
+    const bool redirects_input = strcmp(word, "<") == 0 || strncmp(word, "</", 2) == 0;
+    return argument_ends_command(word) || redirects_input ? NULL : word;
 }
 
 static bool is_placeholder(const char *word)
@@ -96,8 +100,8 @@ static void report_stray(struct settings *s, const struct setting *word, bool is
                               text_printf(s->mem, "its argument \"%.40s\" is no flag; %s",
                                           word->value, advice_for(word->value)));
     } else if (*word->value != '\0') {
-        buf_printf(&s->notes, "%s:%zu: \"%.40s\" is left out: it is %s\n", s->path, word->line,
-                   word->value, settings_is_unresolved(word->value) ? "not filled in" : "no flag");
+        settings_note_gap(s, word->line, "\"%.40s\" is left out: it is %s", word->value,
+                          settings_is_unresolved(word->value) ? "not filled in" : "no flag");
     }
 }
 
@@ -120,8 +124,8 @@ static bool take_flag(struct settings *s, struct arguments args, size_t i, bool 
     } else if (!has_value && is_certain && argument_needs_value(s, flag)) {
         has_value = next != NULL;
         if (has_value) {
-            buf_printf(&s->notes, "%s:%zu: %s takes the next word, %.40s, as its value\n", s->path,
-                       word->line, flag, next);
+            settings_note_gap(s, word->line, "%s takes the next word, %.40s, as its value", flag,
+                              next);
         } else {
             settings_note_failure(s, word->line, NO_START,
                                   text_printf(s->mem, "%s has no value", flag));
@@ -134,7 +138,7 @@ static bool take_flag(struct settings *s, struct arguments args, size_t i, bool 
 
 void arguments_take(struct settings *s, struct arguments args)
 {
-    bool is_certain = args.is_argv && args.is_direct;
+    bool is_certain = args.is_direct;
     bool has_flags = true;
     for (size_t i = args.first; argument_at(args, i) != NULL; i++) {
         const struct setting *word = &args.words->items[i];

@@ -2,7 +2,6 @@
 #include "base/text.h"
 #include "impl.h"
 
-#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define EXPANDED_MAX 16384
 #define NESTED_MAX   256
 

@@ -145,7 +145,11 @@ static void take_container(struct reading *r, const yaml_node_t *parent, const y
     struct setting_list words = {0};
     const char *image = node_text(get(r, node, "image"));
     const yaml_node_t *file = item(r, get(r, node, "env_file"), 0);
-    if (!runs_etcd(r, node) || r->containers++ > 0) {
+    if (!runs_etcd(r, node)) {
+        return;
+    }
+    if (r->containers++ > 0) {
+        *ARRAY_PUSH(s->mem, s->gaps) = node_line(node); /* documents_read has one note for all */
         return;
     }
     s->form = "a container of etcd";
@@ -182,8 +186,8 @@ static void take_container(struct reading *r, const yaml_node_t *parent, const y
     s->starts_etcd = s->starts_etcd || words.count == 0;
     (void)command_take(s, &words, true);
     if (words.count > 0 && !s->starts_etcd && s->commands.count == 0) {
-        buf_printf(&s->notes, "%s:%zu: the flags that %s gives to etcd are missing\n", s->path,
-                   node_line(node), words.items[0].value);
+        settings_note_gap(s, node_line(node), "the flags that %s gives to etcd are missing",
+                          words.items[0].value);
     }
 }
 

@@ -130,8 +130,7 @@ static void pass_variable(struct settings *s, const char *value, size_t line, si
         }
     }
     if (s->variables.count == before && (flag_of(s, value) != NULL || *value == '$')) {
-        buf_printf(&s->notes, "%s:%zu: %.40s is left out: no given file has its value\n", s->path,
-                   line, value);
+        settings_note_gap(s, line, "%.40s is left out: no given file has its value", value);
     }
 }
 
@@ -159,10 +158,10 @@ void environment_enter_container(struct settings *s, const struct setting_list *
             pass_variable(s, "*", words->items[i].line, outer);
         } else if (is_unknown_option(words, i, end)) {
             hides = false;
-            buf_printf(&s->notes,
-                       "%s:%zu: \"%.40s\" is not filled in; all variables are assumed to enter the "
-                       "container\n",
-                       s->path, words->items[i].line, words->items[i].value);
+            settings_note_gap(
+                s, words->items[i].line,
+                "\"%.40s\" is not filled in; all variables are assumed to enter the container",
+                words->items[i].value);
         }
     }
     /* These override the files, wherever they are. */
@@ -244,13 +243,25 @@ static bool is_emptied(const struct settings *s, const char *name)
     return false;
 }
 
+/* True for a variable such as ETCD_OPTS, which is no flag, and which the files themselves use. */
+static bool is_auxiliary(struct settings *s, const char *name)
+{
+    const char *texts = buf_cstr(&s->texts);
+    bool is_used = strcmp(name, "ETCD_UNSUPPORTED_ARCH") == 0;
+    for (const char *at = texts; (at = strchr(at, '$')) != NULL; at++) {
+        const char *used = at + 1 + strspn(at + 1, "{(");
+        is_used |= slice_eq_str(slice_of(used, strspn(used, NAME_LETTERS)), name);
+    }
+    return is_used && !settings_is_flag(flag_of(s, name));
+}
+
 void environment_take(struct settings *s)
 {
     for (size_t i = 0; i < s->variables.count; i++) {
         const struct setting *variable = &s->variables.items[i];
         const char *flag = flag_of(s, variable->name);
         if (flag != NULL && reaches_etcd(s, variable) && *variable->value != '\0' &&
-            !is_emptied(s, variable->name)) {
+            !is_emptied(s, variable->name) && !is_auxiliary(s, variable->name)) {
             s->path = variable->path;
             settings_flag(s, text_printf(s->mem, "%s=%s", flag, command_value(s, i)),
                           variable->line, SETTING_VARIABLE);
@@ -258,13 +269,18 @@ void environment_take(struct settings *s)
     }
     ARRAY_EACH (variable, s->variables) {
         const char *flag = reaches_etcd(s, variable) ? NULL : flag_of(s, variable->name);
-        if (flag != NULL && settings_is_flag(flag) && strcmp(flag, "version") != 0 &&
-            settings_value(s, flag) == NULL) {
-            buf_printf(&s->notes, "%s:%zu: %s is left out: %s\n", variable->path, variable->line,
-                       variable->name,
-                       variable->scope == SCOPE_REMOVED
-                           ? "the command removes it"
-                           : "it does not enter the container without `-e`");
+        if (flag == NULL || !settings_is_flag(flag) || strcmp(flag, "version") == 0 ||
+            settings_value(s, flag) != NULL) {
+            continue;
+        }
+        s->path = variable->path;
+        if (variable->scope == SCOPE_REMOVED) {
+            buf_printf(&s->notes, "%s:%zu: %s is left out: the command removes it\n", s->path,
+                       variable->line, variable->name);
+        } else {
+            settings_note_gap(s, variable->line,
+                              "%s is left out: it does not enter the container without `-e`",
+                              variable->name);
         }
     }
 }

@@ -5,6 +5,7 @@
 #include "settings/settings.h"
 #include "systemd/unit.h"
 
+#define NAME_LETTERS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define SETTINGS_MAX   4096 /* of the items in each list */
 #define UNIT_FILES_MAX 256
 
@@ -48,7 +49,11 @@ const char *settings_last_name(const char *path);
 void settings_push(struct settings *s, struct setting_list *list, struct setting item);
 /* Adds a flag that is written as NAME=VALUE or NAME, with or without dashes. */
 void settings_flag(struct settings *s, const char *word, size_t line, enum setting_source source);
-/* Warns of a part of the present file that was not understood. It may be secret, and is not quoted.
+/* Warns of a line of the present file whose settings are missing, or may be. */
+void settings_note_gap(struct settings *s, size_t line, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Does so for a part of the present file that was not understood. It may be secret, and is not
+ * quoted.
  */
 void settings_note_ignored(struct settings *s, size_t line, const char *reason);
 /* Reports why etcd would not run: as a note, or with needs_start as settings_finish's error. */

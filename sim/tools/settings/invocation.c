@@ -187,11 +187,17 @@ static void search_further(struct invocation *v)
     if (is_etcd || v->is_argv || v->s->launcher == LAUNCHER_SYSTEMD) {
         v->program = found;
     }
-    if (found != NONE && !is_etcd) {
-        buf_printf(&v->s->notes, "%s:%zu: %.60s is not known as etcd; %s\n", v->s->path,
-                   v->words->items[found].line, word_at(v, found),
-                   v->program != NONE ? "its flags are taken for those of etcd"
-                                      : "its flags are left out");
+    if (found == NONE || is_etcd) {
+        return;
+    }
+    const size_t line = v->words->items[found].line;
+    if (v->program != NONE) {
+        buf_printf(&v->s->notes,
+                   "%s:%zu: %.60s is not known as etcd; its flags are taken for those of etcd\n",
+                   v->s->path, line, word_at(v, found));
+    } else {
+        settings_note_gap(v->s, line, "%.60s is not known as etcd; its flags are left out",
+                          word_at(v, found));
     }
 }
 

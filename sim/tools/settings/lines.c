@@ -65,9 +65,8 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
         struct slice key = text_trim(slice_cut(&rest, '='));
         const char *value = text_copy_slice(s->mem, text_trim(rest));
         if (strncmp(whole, "--", 2) == 0 && whole[2] != '-') {
-            buf_printf(&s->notes,
-                       "%s:%zu: this flag is left out: the line before it does not end with \\\n",
-                       s->path, first);
+            settings_note_gap(s, first,
+                              "this flag is left out: the line before it does not end with \\");
         } else if (strchr(whole, '=') != NULL && read_variable(s, key, value, first)) {
             variables = variables || *value == '"';
             assignments++;

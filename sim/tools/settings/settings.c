@@ -1,6 +1,8 @@
 /* Tells the forms apart, and decides which settings are in force. */
 #include "impl.h"
 
+#include <stdarg.h>
+
 #include "base/each.h"
 #include "base/encoding.h"
 #include "base/text.h"
@@ -15,7 +17,7 @@
 
 void settings_init(struct settings *s, struct mem *mem)
 {
-    *s = (struct settings){.mem = mem, .notes = {.mem = mem}};
+    *s = (struct settings){.mem = mem, .notes = {.mem = mem}, .texts = {.mem = mem}};
 }
 
 const char *settings_last_name(const char *path)
@@ -50,9 +52,20 @@ void settings_imply_k3s(struct settings *s)
     s->launcher = LAUNCHER_DISTRIBUTION;
 }
 
+void settings_note_gap(struct settings *s, size_t line, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    buf_printf(&s->notes, "%s:%zu: ", s->path, line);
+    buf_vprintf(&s->notes, format, args);
+    buf_add_str(&s->notes, "\n");
+    va_end(args);
+    *ARRAY_PUSH(s->mem, s->gaps) = line;
+}
+
 void settings_note_ignored(struct settings *s, size_t line, const char *reason)
 {
-    buf_printf(&s->notes, "%s:%zu: this is ignored: %s\n", s->path, line, reason);
+    settings_note_gap(s, line, "this is ignored: %s", reason);
 }
 
 void settings_note_failure(struct settings *s, size_t line, const char *effect, const char *reason)
@@ -198,9 +211,8 @@ static void note_no_break_space(struct settings *s, struct slice text)
     for (size_t number = 1; text.len > 0; number++) {
         struct slice line = text_line(&text);
         if (text_find(slice_cut(&line, '#'), NO_BREAK_SPACE) >= 0) {
-            buf_printf(&s->notes,
-                       "%s:%zu: no-break spaces are read as spaces here, but not by etcd\n",
-                       s->path, number);
+            settings_note_gap(s, number,
+                              "no-break spaces are read as spaces here, but not by etcd");
             return;
         }
     }
@@ -218,6 +230,7 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     s->form = NULL;
     const struct slice original = text;
     text = settings_cleaned(s->mem, text);
+    buf_add_slice(&s->texts, text);
     bool is_own = is_file_of_etcd(s, text);
     /* A space in the place of a no-break space can make valid YAML invalid. */
     if (!is_own && is_file_of_etcd(s, original)) {
@@ -337,6 +350,13 @@ int settings_finish(struct settings *s, struct buf *why)
     if (only_file && !s->has_config_file) {
         buf_printf(why, "%s:%zu: etcd takes all its settings from %s; give that file", file->path,
                    file->line, file->value);
+        return ERR_USAGE;
+    }
+    if (lacks && s->needs_start) {
+        buf_printf(why,
+                   "%s:%zu: the settings in %s are missing; give that file instead, or a\n"
+                   "copy of this one that has those variables in place of this line",
+                   s->wanted.path, s->wanted.line, s->wanted.name);
         return ERR_USAGE;
     }
     if (lacks) {

@@ -301,7 +301,7 @@ static bool changes_unit(struct settings *s, struct slice line)
 static bool add_written(struct settings *s, struct slice text)
 {
     const size_t before = s->unit_files.count;
-    struct buf unread = {.mem = s->mem};
+    ARRAY(size_t) unread = {0};
     for (size_t number = 1; text.len > 0 && s->unit_files.count <= UNIT_FILES_MAX; number++) {
         const struct slice command = text_trim(text_line(&text));
         if (s->unit_files.count == before && begins_unit(command)) {
@@ -311,10 +311,7 @@ static bool add_written(struct settings *s, struct slice text)
         const size_t first = number + 1;
         struct buf body = {.mem = s->mem};
         if (here.end.len == 0 && changes_unit(s, command)) {
-            buf_printf(&unread,
-                       "%s:%zu: this is ignored: only units in here-documents are read; give the "
-                       "output of `systemctl cat`\n",
-                       s->path, number);
+            *ARRAY_PUSH(s->mem, unread) = number;
         }
         while (here.end.len > 0 && text.len > 0) {
             const struct slice line = text_line(&text);
@@ -327,8 +324,13 @@ static bool add_written(struct settings *s, struct slice text)
         add_body(s, &here, buf_slice(&body), first, number);
         buf_fini(&body);
     }
-    buf_add_str(&s->notes, s->unit_files.count > before ? buf_cstr(&unread) : "");
-    return s->unit_files.count > before;
+    const bool has_unit = s->unit_files.count > before;
+    for (size_t i = 0; i < unread.count && has_unit; i++) {
+        settings_note_ignored(
+            s, unread.items[i],
+            "only units in here-documents are read; give the output of `systemctl cat`");
+    }
+    return has_unit;
 }
 
 /* Templates -------------------------------------------------------------------------------------*/

@@ -104,9 +104,8 @@ static void classify(struct settings *s, struct unit_source *file)
             strcmp(settings_last_name(file->name), settings_last_name(other->name)) == 0 &&
             are_same_unit(file->unit, unit_name_of(s->mem, other))) {
             file->is_hidden = true;
-            s->path = file->content.start.path;
-            settings_note_ignored(s, file->content.start.line,
-                                  text_printf(s->mem, "systemd reads %s instead", other->name));
+            buf_printf(&s->notes, "%s:%zu: this is ignored: systemd reads %s instead\n",
+                       file->content.start.path, file->content.start.line, other->name);
         }
     }
 }

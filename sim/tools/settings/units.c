@@ -102,8 +102,8 @@ static void take_command(struct taking *t, const struct systemd_command *command
         *ARRAY_PUSH(s->mem, words) = (struct setting){.value = arg->text, .line = arg->place.line};
     }
     if (!command_take(s, &words, true)) {
-        buf_printf(&s->notes, "%s:%zu: the flags that %s gives to etcd are missing\n", s->path,
-                   command->program.place.line, command->program.text);
+        settings_note_gap(s, command->program.place.line,
+                          "the flags that %s gives to etcd are missing", command->program.text);
     }
 }
 

@@ -68,7 +68,7 @@ class Rows(Case):
             "--flag", "host-whitelist=10.0.0.1,localhost,a=b c,snapshot-count=99", "--omitted-keys", f",{ODD}", "--tls",
             "--no-copied-flags",
             "--env", f",A={ODD}", "--env", r"G=h\,I=j",
-            "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
+            "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [], code=6)
         self.assertEqual(stored["flag_list"],
                          ["auth-token=simple,ttl=5m", "host-whitelist=10.0.0.1,localhost,a=b c", "snapshot-count=99"])
         self.assertEqual(stored["from_config"][0], f"{ODD}/etcd.yml")
@@ -137,13 +137,13 @@ class Rows(Case):
 class Printed(Case):
     def test_a_command_without_the_configuration_file_has_the_same_outcome(self):
         self.write("t.yaml", ONE)
-        for more, outcome in ("", "good"), ("listen-client-urls: https://127.0.0.1:1\n", "unknown"):
+        for more, outcome, code in ("snapshot-cuont: 5\n", "unknown", 6), ("listen-client-urls: https://127.0.0.1:1\n", "good", 0):
             self.write("etcd.yml", f"name: m\ndata-dir: /d\n{more}")
             options = "t.yaml", *ON, "--config-file", "etcd.yml"
             listed = self.quorate("campaign", *options, "--seeds", "1..1", "--list")
-            for said in self.quorate("run", *options), *self.run_printed(listed, 0):
+            for said in self.quorate("run", *options, code=code), *self.run_printed(listed, code):
                 self.assertRegex(said, rf"(?m)^outcome\W+{outcome}")
-        self.assertRegex(self.quorate("campaign", *options, "--seeds", "1..1", "--rules"), r"replaced-key +1 +2\b")
+        self.assertRegex(self.quorate("campaign", *options, "--seeds", "1..1", "--rules"), r"replaced-key +1 +3\b")
 
     def test_the_commands_of_a_campaign_and_its_reports_repeat_the_failure(self):
         self.write("t.yaml", ONE)

@@ -235,31 +235,33 @@ class Settings(Case):
         file = self.scenario("calls: {Txn: {success: [{request_put: {key: a}}, {request_put: {key: b}}]}}, "
                              "expect: {error: too many operations}",
                              "calls: {Put: {key: a, value: {bytes: 2000}}}, expect: ok")
-        said = self.quorate("run", file, *ON, *config, "--flag", "max-request-bytes=9000", "--twice")
+        said = self.quorate("run", file, *ON, *config, "--flag", "max-request-bytes=9000", "--twice", code=6)
         for part in ("--max-request-bytes=1000", "--backend-batch-interval=5000000ns", "initial-corrupt-check=true",
                      "left out  name, listen-peer-urls, proxy (", "left out  peer-cert-file, peer-auto-tls (",
                      "etcd.yml:7: snapshot-cuont is left out", "the same in another process"):
             self.assertIn(part, said)
-        self.assertRegex(" ".join(said.split()), r"without these keys of --config-file: listen-peer-urls, "
-                                                 r"(Max-Txn-Ops, )?snapshot-cuont, peer-cert-file, peer-auto-tls, proxy")
+        self.assertIn("keys of --config-file: listen-peer-urls, peer-cert-file, peer-auto-tls, proxy", " ".join(said.split()))
+        self.assertRegex(" ".join(said.split()), "did not reach the members: (Max-Txn-Ops, )?snapshot-cuont;")
         self.assertNotIn("--pre-vote", said)
 
-    def test_outcome_is_unknown_if_the_run_omits_a_setting(self):
+    def test_outcome_is_unknown_only_if_the_run_drops_a_setting(self):
         file = self.scenario(head="until: 1s\nload: {rate: 10/s}")
         applied = "name: a\ndata-dir: /data\nsnapshot-count: 100\n"
         self.assertRegex(self.quorate("run", file, *ON, *self.config(applied)), r"(?m)^outcome\W+good")
         for key, value in (("listen-client-urls", "https://127.0.0.1:1"), ("log-outputs", "[etcd.log]"),
                            ("listen-metrics-urls", "http://127.0.0.1:3"), ("initial-cluster-state", "existing"),
-                           ("snapshot-cuont", "5"), ("wal-dir", "/wal"), ("debug", "false")):
+                           ("wal-dir", "/wal"), ("debug", "false")):
             with self.subTest(key):
                 said = self.quorate("run", file, *ON, *self.config(f"{applied}{key}: {value}\n"))
-                self.assertRegex(said, r"(?m)^outcome\W+unknown")
+                self.assertRegex(said, r"(?m)^outcome\W+good")
                 self.assertRegex(said, rf"without these keys of --config-file:\s+{key}\n")
+        said = self.quorate("run", file, *ON, *self.config(f"{applied}snapshot-cuont: 5\n"), code=6)
+        self.assertRegex(said, r"(?m)^outcome\W+unknown")
 
     def test_a_replay_knows_which_settings_the_recorded_run_omitted(self):
         file = self.scenario(head="until: 1s\nload: {rate: 10/s}")
-        self.quorate("run", file, *ON, *self.config("wal-dir: /wal\ndebug: true\n"), "--db", "runs.db")
-        said = self.quorate("replay", "--db", "runs.db")
+        self.quorate("run", file, *ON, *self.config("wal-dir: /wal\ndebug: true\nmax-wal: 1\n"), "--db", "runs.db", code=6)
+        said = self.quorate("replay", "--db", "runs.db", code=6)
         self.assertRegex(said, r"without these keys of --config-file:\s+wal-dir, debug\n")
         self.assertIn("\noutcome: unknown", said)
         self.assertIn("the same run as recorded", said)

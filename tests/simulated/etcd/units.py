@@ -6,7 +6,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import INVALID, UNMET, BaseCase
+from support.case import INVALID, UNDECIDED, UNMET, BaseCase
 
 UNIT = "[Service]\nExecStart=/usr/bin/etcd --max-wals=7 $MORE\nEnvironment=ETCD_SNAPSHOT_COUNT=1 MORE=\n"
 FIX = "Environment=ETCD_SNAPSHOT_COUNT=2\n"
@@ -75,6 +75,42 @@ class Verdicts(Case):
 
     def test_a_flag_behind_a_wrapper_decides_the_verdict(self):
         self.run_with("Environment=\nExecStart=\nExecStart=/usr/bin/ionice -c2 -n0 /usr/bin/etcd --max-txn-ops=1", UNMET)
+
+
+class Omissions(Case):
+    def run_with(self, text, code, *options):
+        self.write("settings", text + "\n")
+        scenario = self.write_scenario("members: 1\nboot: quick\nuntil: 100ms")
+        said = self.quorate("run", scenario, "--on=sim:etcd", *(options or ["--config-file=settings"]), code=code)
+        return " ".join(said.split())
+
+    def test_a_missing_environment_file_or_a_stray_word_is_refused(self):
+        unit = "[Service]\nEnvironment=ARGS= ETCD_DATA_DIR=/d\nExecStart=/usr/bin/etcd $ARGS"
+        self.run_with(unit, 0)
+        self.assertIn("settings:4: the settings in /etc/default/etcd are missing",
+                      self.run_with(unit + "\nEnvironmentFile=-/etc/default/etcd", INVALID))
+        self.run_with("services: {etcd: {image: etcd, env_file: [a.env], environment: [ETCD_NAME=a]}}", INVALID)
+        self.run_with("etcd --name a --heartbeat-interval 50 </dev/null >log 2>&1 &", 0)
+        self.assertIn('"stray" is no flag', self.run_with("etcd --name a stray --heartbeat-interval 50", INVALID))
+
+    def test_a_setting_that_does_not_reach_the_members_is_undecided(self):
+        for text, part in (("name: a\nheartbeat-intervall: 50", "heartbeat-intervall"),
+                           ("name: a\nlisten-clinet-urls: http://a:2379", "listen-clinet-urls"),
+                           ("ETCD_SNAPSHOT_COUNTS=5", "snapshot-counts"),
+                           ("etcd --auth-token jwt,priv-key=/etc/jwt.key,sign-method=RS256", "auth-token"),
+                           ("etcd --name a $MORE", "line 1"),
+                           ("etcd --name a\n  --snapshot-count 5", "line 2"),
+                           ("[Service]\nExecStart=etcd\nEnviroment=ETCD_SNAPSHOT_COUNT=5", "line 3"),
+                           ("[Service]\nEnvironment=ETCD_NAME=a\nExecStart=/opt/start.sh", "line 3")):
+            with self.subTest(text):
+                self.assertIn(f"did not reach the members: {part}; correct them", self.run_with(text, UNDECIDED))
+        self.run_with("", UNDECIDED, "--omitted-keys=heartbeat-intervall")  # as in the printed command
+
+    def test_what_a_run_replaces_is_only_listed(self):
+        said = self.run_with("name: a\ndata-dir: /d\nlisten-client-urls: https://a:2379\nlog-level: warn\n"
+                             "client-transport-security: {cert-file: /c, key-file: /k, client-cert-auth: true}", 0)
+        self.assertIn("listen-client-urls", said)
+        self.run_with("ETCD_OPTS=--snapshot-count=5\nexec etcd --name a $ETCD_OPTS", 0)
 
 
 class Commands(Case):

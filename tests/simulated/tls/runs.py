@@ -294,7 +294,8 @@ until: 1s""", 1)
         self.assertRegex(self.quorate("replay", "--db", "results.db", "--calls"), r"permission\s+denied")
 
     def test_a_run_without_tls_says_that_it_drops_the_flag_of_the_command_line(self):
-        run = json.loads(self.quorate("run", self.plain("until: 100ms", 1), *SIMULATED, "--json", "--flag", "client-cert-auth"))
+        run = json.loads(self.quorate("run", self.plain("until: 100ms", 1), *SIMULATED, "--json", "--flag", "client-cert-auth",
+                                      code=6))
         self.assertIn("members run without --client-cert-auth", "".join(entry["text"] for entry in run["not_done"]))
 
     def test_checkup_simulates_a_cluster_with_the_flag(self):

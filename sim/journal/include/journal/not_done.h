@@ -36,7 +36,7 @@ struct not_done {
  * texts. The result is valid until the next entry. */
 struct not_done *journal_not_done(struct journal *journal, enum not_done_kind kind, int line,
                                   const char *text);
-/* Adds an entry for the keys of --config-file that members do not get, unless all are exempt. */
+/* Adds entries for the keys and lines of --config-file that members do not get. */
 void journal_omit_keys(struct journal *journal, struct text_list keys);
 /* Returns the texts of all entries, each in a line. */
 const char *not_done_lines(const struct journal *journal);

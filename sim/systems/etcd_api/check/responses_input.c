@@ -14,8 +14,8 @@
 #include "responses/responses.h"
 #include "responses/serialized_calls.h"
 
-#define ROUNDS_MAX 16 /* how often a history is checked again after a known bug */
-#define PROOFS_MAX 3  /* of a run's failures; the search for each takes up to seconds */
+#define ROUNDS_MAX        16 /* how often a history is checked again after a known bug */
+#define PROOFS_MAX        3  /* of a run's failures; the search for each takes up to seconds */
 
 #define LAST_LAX_QUORATED "quorated 0.12.0"
 

@@ -73,18 +73,21 @@ struct settings {
     size_t members;           /* that the installer creates; 0: unknown */
     bool kubernetes;          /* the files show that Kubernetes is the client */
     struct buf notes;         /* a line for each doubt */
+    ARRAY(size_t) gaps;       /* the lines with notes whose settings may be missing from `list` */
     bool in_container;
     enum launcher launcher;
     const char *unit_path; /* with LAUNCHER_SYSTEMD: the first unit file, or else a drop-in */
     /* The caller sets this if a file that could be etcd's own is to be read as that. */
     bool prefers_etcd;
-    /* The caller sets this if files with which etcd would not start are an error, not a note. */
+    /* The caller sets this if it is an error, not a note, that etcd would not start with the files,
+     * or that their environment file is missing. */
     bool needs_start;
     /* With needs_start: why only an etcd before 3.4 would start; NULL: there is no such reason. */
     const char *conflict;
     /* The following fields are private. */
     const char *failure;  /* with needs_start: the first reason why no etcd would start */
     bool hides_variables; /* etcd gets only those of SCOPE_CONTAINER */
+    struct buf texts;     /* of all files */
     ARRAY(struct unit_source) unit_files;
     ARRAY(struct variable_file) variable_files;
     struct setting_list variables;

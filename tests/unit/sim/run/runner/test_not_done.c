@@ -82,15 +82,16 @@ static void test_a_forced_restart_names_the_writes_that_it_may_lose(void **state
     assert_ends(FORCED("0"), VERDICT_UNMET, "epoch/lost");
 }
 
-static void test_only_the_name_and_data_directory_of_a_configuration_are_exempt(void **state)
+static void test_only_the_keys_that_a_run_replaces_are_exempt(void **state)
 {
-    const char *keys[] = {"name", "data-dir", "wal-dir", "listen-client-urls"};
+    const char *keys[] = {"name", "data-dir", "wal-dir", "listen-clinet-urls"};
     struct fixture f;
     (void)state;
     setup(&f, THREE, false);
-    journal_omit_keys(f.run->journal, (struct text_list){keys, 2});
+    journal_omit_keys(f.run->journal, (struct text_list){keys, 3});
     go(&f);
-    assert_int_equal(f.run->journal->not_done.count, 0);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    assert_non_null(strstr(run_summary(f.run).not_done, "--config-file: wal-dir\n"));
     EXEMPTED(EXEMPTION_REPLACED_KEY);
     teardown(&f);
 
@@ -98,7 +99,7 @@ static void test_only_the_name_and_data_directory_of_a_configuration_are_exempt(
     journal_omit_keys(f.run->journal, (struct text_list){keys, 4});
     f.run->timeline->members[0].observer.worked = NULL;
     go(&f);
-    assert_non_null(strstr(run_summary(f.run).not_done, ": wal-dir, listen-client-urls"));
+    assert_non_null(strstr(run_summary(f.run).not_done, "reach the members: listen-clinet-urls;"));
     BEYOND(EXEMPTION_REPLACED_KEY);
     teardown(&f);
 }
@@ -127,7 +128,7 @@ int main(void)
         cmocka_unit_test(test_a_skipped_step_is_no_pass),
         cmocka_unit_test(test_swarm_keeps_the_written_machines),
         cmocka_unit_test(test_a_forced_restart_names_the_writes_that_it_may_lose),
-        cmocka_unit_test(test_only_the_name_and_data_directory_of_a_configuration_are_exempt),
+        cmocka_unit_test(test_only_the_keys_that_a_run_replaces_are_exempt),
         cmocka_unit_test(test_work_that_a_flag_asks_for_has_to_be_done),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

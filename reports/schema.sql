@@ -152,6 +152,13 @@ CREATE TABLE IF NOT EXISTS bound ( -- the bounds of a figure, if they differ bec
     in_flight    INTEGER NOT NULL  -- 1 if all that was open had only just begun, as in any run with load
 );
 
+CREATE TABLE IF NOT EXISTS secret ( -- the secrets that other tables may contain; reports show $NAME instead, and the file has mode 600
+    name         TEXT NOT NULL, -- of the variable that stands for it
+    marker       TEXT NOT NULL, -- what precedes it in the input, such as DB_PASSWORD or root:
+    value        TEXT NOT NULL, -- as it was given
+    UNIQUE (marker, value)      -- each process that writes to the file adds its own
+);
+
 CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clients of a run called
     run          INTEGER NOT NULL, -- run.run
     versions     TEXT NOT NULL     -- JSON object: the version of each; architecture: x86-64 or arm64, missing in files of earlier releases

@@ -1,4 +1,5 @@
 # The modules of the simulator, from the lowest level up.
+add_subdirectory(secrets)
 add_subdirectory(platform/engine)
 add_subdirectory(platform/rafthttp)
 add_subdirectory(platform/tls)

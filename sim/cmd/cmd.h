@@ -24,6 +24,10 @@ struct messages *cmd_messages(void);
 struct messages *cmd_output(void);
 /* Prints JSON to stdout. */
 void cmd_json(const struct buf *json);
+/* Prints text for another program as it is. Like all of these functions, it hides secrets. */
+void cmd_write(FILE *to, const struct buf *text);
+/* Prints a scenario on stdout, with a warning if it lacks its secrets. */
+void cmd_scenario(const struct buf *text);
 /* Prints text that contains users' input, with control characters made visible. */
 void cmd_show(FILE *to, const struct buf *text);
 

@@ -80,7 +80,8 @@ static int list_runs(const struct campaign_command *running, struct campaign *c,
     campaign_tell_misfits(c, line);
     cmd_show(stderr, line);
     for (buf_clear(line); campaign_list_next(c, run_ns, line); buf_clear(line)) {
-        if (puts(buf_cstr(line)) < 0) {
+        cmd_write(stdout, line);
+        if (putchar('\n') == EOF) {
             return EXIT_PASS;
         }
     }

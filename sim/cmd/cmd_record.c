@@ -139,7 +139,7 @@ static int record(struct recording *r)
         return EXIT_INVALID;
     }
     if (r->out == NULL) {
-        (void)fwrite(text.ptr, 1, text.len, stdout);
+        cmd_scenario(&text);
     }
     tell(r, &was, same);
     return same ? EXIT_PASS : EXIT_UNMET;

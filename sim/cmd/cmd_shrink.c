@@ -297,7 +297,9 @@ static int finish_interrupted(struct shrinker *s, bool had_file)
                user_file_write(s->out, OUTFILE_ANY, &shrink->text, cmd_messages()) != 0) {
         return EXIT_INVALID;
     } else if (!s->json) {
-        (void)fwrite(shrink->text.ptr, 1, s->out == NULL ? shrink->text.len : 0, stdout);
+        if (s->out == NULL) {
+            cmd_scenario(&shrink->text);
+        }
         tell_interrupted(s);
     }
     if (s->json) {
@@ -364,7 +366,7 @@ static int shrink(struct shrinker *s)
         return EXIT_PASS;
     }
     if (s->out == NULL) {
-        (void)fwrite(s->shrink.text.ptr, 1, s->shrink.text.len, stdout);
+        cmd_scenario(&s->shrink.text);
     }
     tell(s);
     return EXIT_PASS;

@@ -6,6 +6,23 @@
 
 #include "base/text.h"
 #include "base/xml.h"
+#include "secrets/secrets.h"
+
+/* A text has already met the limit of the command that made it. */
+static struct mem *text_memory(void)
+{
+    static struct mem_pool *pool;
+    pool = pool != NULL ? pool : mem_pool_new(UINT64_MAX, -1);
+    return mem_pool_mem(pool);
+}
+
+/* The caller releases the result. */
+static struct buf without_secrets(struct slice text)
+{
+    struct buf hidden = {.mem = text_memory()};
+    secrets_hide(text, &hidden);
+    return hidden;
+}
 
 /* True if GitHub would take a line that begins like this for a command, such as ::error::TEXT. */
 static bool is_workflow_command(struct slice line)
@@ -14,9 +31,11 @@ static bool is_workflow_command(struct slice line)
            (line.ptr[2] | 0x20) <= 'z';
 }
 
-/* Prints text in which a terminal or a CI system finds nothing to obey. */
-static void print_inert(FILE *to, struct slice text)
+/* Prints text in which a terminal or a CI system finds nothing to obey, and no secret. */
+static void print_inert(FILE *to, struct slice original)
 {
+    struct buf hidden = without_secrets(original);
+    const struct slice text = buf_slice(&hidden);
     bool indent = true;
     size_t done = 0;
 
@@ -34,6 +53,7 @@ static void print_inert(FILE *to, struct slice text)
     if (done < text.len) {
         (void)fwrite(text.ptr + done, 1, text.len - done, to);
     }
+    buf_fini(&hidden);
 }
 
 __attribute__((format(printf, 2, 0))) static void print_formatted(FILE *to, const char *format,
@@ -47,18 +67,37 @@ __attribute__((format(printf, 2, 0))) static void print_formatted(FILE *to, cons
     }
 }
 
+void cmd_write(FILE *to, const struct buf *text)
+{
+    struct buf hidden = without_secrets(buf_slice(text));
+    if (hidden.len > 0) {
+        (void)fwrite(hidden.ptr, 1, hidden.len, to);
+    }
+    buf_fini(&hidden);
+}
+
+void cmd_scenario(const struct buf *text)
+{
+    cmd_write(stdout, text);
+    if (secrets_occur(buf_slice(text))) {
+        cmd_warn("this scenario has $NAME in place of each secret; -o FILE keeps their values");
+    }
+}
+
 void cmd_json(const struct buf *json)
 {
+    struct buf hidden = without_secrets(buf_slice(json));
     /* These control characters may stand in JSON's strings as they are, and nowhere else. */
-    for (size_t i = 0; i < json->len; i++) {
-        uint8_t c = json->ptr[i];
-        bool wide = c == 0xC2 && i + 1 < json->len && json->ptr[i + 1] < 0xA0;
+    for (size_t i = 0; i < hidden.len; i++) {
+        uint8_t c = hidden.ptr[i];
+        bool wide = c == 0xC2 && i + 1 < hidden.len && hidden.ptr[i + 1] < 0xA0;
         if (wide || c == 0x7F) {
-            (void)printf("\\u%04x", json->ptr[i += wide]);
+            (void)printf("\\u%04x", hidden.ptr[i += wide]);
         } else {
             (void)putchar(c);
         }
     }
+    buf_fini(&hidden);
 }
 
 void cmd_show(FILE *to, const struct buf *text)
@@ -88,14 +127,6 @@ static void show_message(struct slice text)
 static void show_output(struct slice text)
 {
     print_inert(stdout, text);
-}
-
-/* A text has already met the limit of the command that made it. */
-static struct mem *text_memory(void)
-{
-    static struct mem_pool *pool;
-    pool = pool != NULL ? pool : mem_pool_new(UINT64_MAX, -1);
-    return mem_pool_mem(pool);
 }
 
 struct messages *cmd_messages(void)

@@ -1,1 +1,1 @@
-quorate_module(manifest DEPS base LIBS child outfile scenario)
+quorate_module(manifest DEPS base LIBS secrets child outfile scenario)

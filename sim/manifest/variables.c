@@ -2,6 +2,7 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "reading.h"
+#include "secrets/secrets.h"
 
 #define VARIABLE_BYTES_MAX 131072 /* MAX_ARG_STRLEN of Linux */
 
@@ -151,6 +152,8 @@ static void add(struct reading *r, const struct tree *at, struct manifest_variab
                      v.name);
     } else if (reading_has_room(r, at, bytes)) {
         *ARRAY_PUSH(r->mem, c->variables) = v;
+        secrets_find_in_setting(slice_str(v.name), slice_str(v.value != NULL ? v.value : ""),
+                                SECRETS_ALL);
     }
 }
 

@@ -2,6 +2,7 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "scenario/inputs.h"
+#include "secrets/secrets.h"
 
 static bool ends_value(const struct run_input *row, const char *start, const char *at)
 {
@@ -80,17 +81,18 @@ struct text_list run_inputs_arguments(const struct run_inputs *inputs, struct me
 }
 
 /* In NAME=VALUE, each half gets its own quotes. */
-static void write_word(const struct run_input *row, const char *word, struct mem *mem,
-                       struct buf *out)
+static void write_word(const struct run_input *row, const char *before, const char *word,
+                       struct mem *mem, struct buf *out)
 {
     const struct run_input_value pair = run_input_value_of(row, word, mem);
     buf_add_u8(out, ' ');
     if (pair.name != NULL && !row->is_joined) {
         text_shell_word(out, pair.name);
         buf_add_u8(out, '=');
+        before = pair.name;
         word = pair.value;
     }
-    text_shell_word(out, word);
+    secrets_shell_word(out, before, word);
 }
 
 void run_inputs_write(const struct run_inputs *inputs, unsigned groups, struct buf *out)
@@ -103,7 +105,7 @@ void run_inputs_write(const struct run_inputs *inputs, unsigned groups, struct b
             add_words(row, inputs, &words, mem);
         }
         for (size_t i = 0; i < words.count; i++) {
-            write_word(row, words.items[i], mem, out);
+            write_word(row, i > 0 ? words.items[i - 1] : "", words.items[i], mem, out);
         }
     }
     mem_pool_free(pool);

@@ -359,7 +359,7 @@ static const struct run_input rows[] = {
      .key = "root_password",
      .trust = TRUSTED_ALWAYS,
      .help = "the password of etcd's user root, if a runbook or start command enables "
-             "authentication without sending it. Results files and printed commands show it"},
+             "authentication without sending it. Output has $ROOT_PASSWORD in its place"},
     {.option = "--date",
      .placeholder = "DATE",
      .type = RUN_INPUT_TEXT,

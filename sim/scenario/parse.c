@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "scenario/given_secrets.h"
 #include "scenario/name.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
@@ -493,6 +494,7 @@ static struct parsed_file *read_file(struct slice text, const struct amendment *
     struct tree *root = tree_read(text, m, mem);
     if (root != NULL) {
         struct parser p = {.m = m, .mem = mem};
+        given_secrets_in_tree(root, mem);
         root = usual_scenario(&p, root);
         usual_flags(&p, root, root_keys, COUNT(root_keys));
     }

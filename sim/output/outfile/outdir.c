@@ -12,6 +12,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "secrets/secrets.h"
 
 #define STAGING              ".quorate-staging-" /* then the process ID and a random part */
 #define OPEN_DIRECTORIES_MAX 16
@@ -300,7 +301,12 @@ int outdir_write(struct outdir *dir, const char *name, struct slice content)
         outfile_make_directory(dirname(join(dir, staging, name)), dir->why) != 0) {
         return ERR_IO;
     }
-    return outfile_write(join(dir, staging, name), OUTFILE_ANY, content, dir->why);
+    struct buf hidden = {.mem = dir->mem};
+    secrets_hide(content, &hidden);
+    const int err =
+        outfile_write(join(dir, staging, name), OUTFILE_ANY, buf_slice(&hidden), dir->why);
+    buf_fini(&hidden);
+    return err;
 }
 
 /* Calls `visit` for each entry of a staged directory, until one fails. */

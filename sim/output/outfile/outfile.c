@@ -14,6 +14,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "secrets/secrets.h"
 
 #define LINKS_MAX 40 /* as in Linux */
 
@@ -225,12 +226,52 @@ static bool store(const struct destination *to, struct slice content)
     return stream != NULL ? put(stream, content) : put_and_close(fopen(to->path, "abe"), content);
 }
 
+/* True if Quorate reads such a file again, so that it has to be exact. */
+static bool needs_secrets(enum outfile_format format)
+{
+    return format == OUTFILE_NEW || format == OUTFILE_ANY || format == OUTFILE_RUNBOOK_CASES ||
+           format == OUTFILE_CALL_CASES || format == OUTFILE_MANIFEST;
+}
+
+static bool store_privately(struct destination *to, struct slice content)
+{
+    to->status.st_mode &= ~(mode_t)(S_IRWXG | S_IRWXO);
+    if (to->exists && chmod(to->path, to->status.st_mode & ACCESSPERMS) != 0) {
+        return false;
+    }
+    const mode_t mask = umask(S_IRWXG | S_IRWXO);
+    const bool is_stored = store(to, content);
+    umask(mask);
+    return is_stored;
+}
+
+static bool store_without_secrets(const struct destination *to, struct slice content,
+                                  struct mem *mem)
+{
+    struct buf hidden = {.mem = mem};
+    secrets_hide(content, &hidden);
+    const bool is_stored = store(to, buf_slice(&hidden));
+    buf_fini(&hidden);
+    return is_stored;
+}
+
 int outfile_write(const char *path, enum outfile_format format, struct slice content,
                   struct buf *why)
 {
     struct destination to;
+    bool is_stored = false;
     const int err = check(path, format, &to, why);
-    return err != 0 || store(&to, content) ? err : outfile_fail(path, why);
+    if (err != 0) {
+        return err;
+    }
+    if (!secrets_occur(content)) {
+        is_stored = store(&to, content);
+    } else if (needs_secrets(format) && !to.is_stream) {
+        is_stored = store_privately(&to, content);
+    } else {
+        is_stored = store_without_secrets(&to, content, why->mem);
+    }
+    return is_stored ? 0 : outfile_fail(path, why);
 }
 
 void outfile_remove(const char *path, enum outfile_format format, struct mem *mem)

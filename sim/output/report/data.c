@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "resultdb/added_flags.h"
+#include "resultdb/privacy.h"
 #include "resultdb/read.h"
 #include "scenario/printed_command.h"
 
@@ -63,6 +64,7 @@ int report_open(const char *path, struct mem *mem, struct report_file **out, str
     if (resultdb_add_views(file->db) != 0) {
         return refuse(file, ERR_FORMAT, sqlite3_errmsg(file->db), why);
     }
+    resultdb_load_secrets(file->db, "main");
     *out = file;
     return 0;
 }

@@ -5,5 +5,5 @@ add_custom_command(OUTPUT ${schema}
             -DNAME=resultdb_schema -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
     DEPENDS ${CMAKE_SOURCE_DIR}/reports/schema.sql ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake)
 quorate_module(resultdb DEPS rules scenario shipped base SOURCES ${schema}
-               LIBS PkgConfig::SQLITE http1 PkgConfig::NGHTTP2 PkgConfig::PROTOBUF_C PkgConfig::JSON_C
+               LIBS secrets PkgConfig::SQLITE http1 PkgConfig::NGHTTP2 PkgConfig::PROTOBUF_C PkgConfig::JSON_C
                     PkgConfig::YAML PkgConfig::NETTLE)

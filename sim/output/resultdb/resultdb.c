@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/mem.h"
+#include "resultdb/privacy.h"
 
 /* The longest time to wait for other processes that write to the file. Each may write a large
  * trace. */
@@ -22,6 +23,7 @@ int resultdb_connect(const char *path, int flags, sqlite3 **db)
     int err = sqlite3_open_v2(path, db, flags, NULL) == SQLITE_OK ? 0 : ERR_IO;
     if (err == 0) {
         sqlite3_busy_timeout(*db, BUSY_MS);
+        resultdb_load_secrets(*db, "main");
     }
     return err;
 }
@@ -130,6 +132,7 @@ int resultdb_open(const char *path, struct mem *mem, struct resultdb **out, stru
         resultdb_close(store);
         return err;
     }
+    resultdb_save_secrets(store);
     *out = store;
     return 0;
 }
@@ -188,6 +191,7 @@ int resultdb_begin(struct resultdb *store, const char *id, const struct resultdb
         return store->err;
     }
     store->err = 0;
+    resultdb_save_secrets(store);
     if (resultdb_sql(store, "BEGIN IMMEDIATE") != 0) {
         return resultdb_fail(store);
     }

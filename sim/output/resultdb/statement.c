@@ -2,6 +2,7 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "resultdb/privacy.h"
 
 int resultdb_bind(sqlite3_stmt *statement, int at, const struct resultdb_value *value)
 {
@@ -42,6 +43,7 @@ const char *resultdb_column_text(sqlite3_stmt *row, int column)
 
 int resultdb_start_transaction(struct resultdb *store)
 {
+    resultdb_save_secrets(store);
     return resultdb_sql(store, "BEGIN IMMEDIATE") == 0 ? 0 : resultdb_fail(store);
 }
 

@@ -11,6 +11,7 @@
 #include "journal/rule_results.h"
 #include "run.h"
 #include "scenario/report_files.h"
+#include "secrets/secrets.h"
 #include "simulated/inspection.h"
 
 struct copying {
@@ -42,7 +43,8 @@ static int write_piece(void *data, const char *name, uint64_t offset, struct sli
     if (offset == 0) {
         make_folders(&c->path);
     }
-    int fd = open(buf_cstr(&c->path), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0666);
+    const mode_t mode = secrets_at(0) != NULL ? 0600 : 0666; /* any file may have one */
+    int fd = open(buf_cstr(&c->path), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, mode);
     if (fd < 0) {
         return -errno;
     }

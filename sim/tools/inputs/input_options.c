@@ -7,6 +7,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "host_inputs.h"
+#include "scenario/given_secrets.h"
 #include "scenario/holdings.h"
 #include "scenario/pod_naming.h"
 #include "scenario/runbook_effect.h"
@@ -206,6 +207,7 @@ static int refuse(const struct run_input *row, const char *text, struct mem *mem
 int input_options_add(const struct run_input *row, struct run_inputs *inputs, const char *value,
                       struct mem *mem, struct messages *messages)
 {
+    given_secrets_in_option(row, value, mem);
     if (check(row, inputs, value, mem, messages) != 0) {
         return ERR_USAGE;
     }

@@ -4,6 +4,7 @@
 #include "base/fmt.h"
 #include "base/text.h"
 #include "inputs/input_options.h"
+#include "scenario/given_secrets.h"
 
 int option_refuse(const char *option, const char *wanted, const char *value,
                   struct messages *messages)
@@ -84,6 +85,9 @@ int option_give(const struct option *o, void *into, const char *value, struct op
     if (o->value != NULL && (value == NULL || *value == '\0')) {
         messages_error(messages, "%s needs a value: %s %s", o->name, o->name, o->value);
         return ERR_USAGE;
+    }
+    if (o->input != NULL && !o->list && value != NULL) {
+        given_secrets_in_option(o->input, value, mem); /* before a message quotes it */
     }
     const char *before = given->value;
     if (before != NULL && value != NULL && !o->repeats) {

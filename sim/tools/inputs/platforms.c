@@ -12,6 +12,7 @@
 #include "manifest/chart.h"
 #include "runner/runner.h"
 #include "scenario/date.h"
+#include "scenario/given_secrets.h"
 #include "scenario/runbook_effect.h"
 #include "server/flags.h"
 
@@ -282,6 +283,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem,
     struct text_list names = run_input_get(run_input_named("--on"), given, mem);
     struct settings config;
     bool unmodified = false;
+    given_secrets_in_inputs(given, mem);
     settings_init(&config, mem);
     config.prefers_etcd = true;
     config.needs_start = true;

@@ -8,6 +8,7 @@
 #include "runner/moments.h"
 #include "scenario/printed_command.h"
 #include "scenario/runbook_effect.h"
+#include "secrets/secrets.h"
 
 #define CHANGES_SHOWN 3
 /* The time until the operator runs an interrupted script again. */
@@ -209,7 +210,7 @@ struct runbook_table *table_new(struct mem *mem, const struct table_options *opt
     table->options = *options;
     for (const char *const *word = options->apps->beside; *word != NULL; word++) {
         buf_add_str(&title, title.len > 0 ? " " : "");
-        text_shell_word(&title, *word);
+        secrets_shell_word(&title, title.len > 0 ? word[-1] : "", *word);
     }
     table->title = buf_cstr(&title);
     added_flags_find(&table->added_flags, options->target, run_journal(run)->s, options->apps);

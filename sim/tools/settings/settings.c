@@ -6,6 +6,7 @@
 #include "base/each.h"
 #include "base/encoding.h"
 #include "base/text.h"
+#include "secrets/secrets.h"
 #include "server/flags.h"
 
 #define NO_BREAK_SPACE "\xC2\xA0"
@@ -29,6 +30,9 @@ const char *settings_last_name(const char *path)
 void settings_push(struct settings *s, struct setting_list *list, struct setting item)
 {
     item.path = s->path;
+    if (item.name != NULL && item.value != NULL && !settings_is_unresolved(item.value)) {
+        secrets_find_in_setting(slice_str(item.name), slice_str(item.value), SECRETS_ALL);
+    }
     if (list->count < SETTINGS_MAX) {
         *ARRAY_PUSH(s->mem, *list) = item;
     }

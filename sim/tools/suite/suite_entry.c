@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "campaign/campaign.h"
 #include "scenario/tree.h"
+#include "secrets/secrets.h"
 #include "suite/suite_file.h"
 
 static void write_name(const char *path, struct buf *out)
@@ -130,6 +131,10 @@ void suite_entry_write(const char *path, const struct scenario *s, struct needs 
         if (values.count > 0) {
             write_key(row, values, out);
         }
+    }
+    if (secrets_occur(buf_slice(out))) {
+        buf_add_str(out, "    # `root-password` and `env` take $NAME from the environment; "
+                         "elsewhere, write its value\n");
     }
     if (inputs.config_file == NULL && inputs.flags.count > 0) {
         buf_add_str(out, "    # these flags are a copy; with `config-file: FILE` instead, the test "

@@ -4,6 +4,7 @@
 
 #include "base/encoding.h"
 #include "base/text.h"
+#include "scenario/given_secrets.h"
 #include "scenario/holdings.h"
 #include "scenario/inputs.h"
 #include "scenario/runbook_effect.h"
@@ -449,6 +450,7 @@ int suite_file_parse(struct suite_file *file, struct buf *errors)
         r.root = tree_read(buf_slice(&text), &found, r.mem);
     }
     if (r.root != NULL) {
+        given_secrets_in_tree(r.root, r.mem);
         read_root(&r);
     }
     diagnostic_print(&found, file->path, errors);

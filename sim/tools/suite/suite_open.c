@@ -9,6 +9,7 @@
 #include "impl.h"
 #include "inputs/installed.h"
 #include "inputs/platform_choice.h"
+#include "secrets/secrets.h"
 #include "shipped/shipped.h"
 
 #define INDENT       4
@@ -39,6 +40,26 @@ struct opening {
     const struct suite_setting *culprit; /* NULL: no setting was refused by itself */
 };
 
+/* Sets *value to that of the setting. In `root-password` and `env`, a $NAME that marks a secret is
+ * taken from the environment. Returns 0, or ERR_USAGE after a message. */
+static int value_of(struct opening *o, const struct suite_setting *s, const char **value)
+{
+    struct buf text = {.mem = o->mem};
+    const bool may_name_secrets = s->option->input == run_input_named("--root-password") ||
+                                  s->option->input == run_input_named("--env");
+    *value = s->value;
+    if (!may_name_secrets || s->value == NULL) {
+        return 0;
+    }
+    if (!secrets_expand(s->value, &text)) {
+        messages_error(o->test->messages, "the environment variable %s is not set",
+                       buf_cstr(&text));
+        return ERR_USAGE;
+    }
+    *value = buf_cstr(&text);
+    return 0;
+}
+
 /* The items of a map are exact values. Any other text means what it would on the command line. */
 static int give_settings(struct opening *o, void *command, struct run_inputs *inputs)
 {
@@ -47,9 +68,13 @@ static int give_settings(struct opening *o, void *command, struct run_inputs *in
     struct option_given given = {0};
     for (size_t i = 0; i < e->settings.count; i++) {
         const struct suite_setting *s = &e->settings.items[i];
-        int err = s->name != NULL
-                      ? option_give_exact(s->option, command, s->value, &given, o->mem, messages)
-                      : option_give(s->option, command, s->value, &given, o->mem, messages);
+        const char *value = NULL;
+        int err = value_of(o, s, &value);
+        if (err == 0) {
+            err = s->name != NULL
+                      ? option_give_exact(s->option, command, value, &given, o->mem, messages)
+                      : option_give(s->option, command, value, &given, o->mem, messages);
+        }
         o->counts[i] = given.count;
         if (err == 0 && (i + 1 == e->settings.count || s[1].option != s->option)) {
             err = option_finish(s->option, command, &given, o->mem, messages);

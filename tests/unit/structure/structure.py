@@ -129,9 +129,9 @@ def check_log_topics(root):
 
 
 # The directories of sim, from the lowest up. A library belongs to the longest entry that its directory begins with.
-LAYERS = ("rules", "workloads", "scenario", "output/outfile", "platform", "manifest", "systemd", "raft", "journal",
-          "run", "checkers/history", "systems/etcd_api/model", "systems/etcd_api/responses", "checkers/history/clients",
-          "checkers", "diagnosis", "systems", "output", "run/runner", "tools", "cmd")
+LAYERS = ("secrets", "rules", "workloads", "scenario", "output/outfile", "platform", "manifest", "systemd", "raft",
+          "journal", "run", "checkers/history", "systems/etcd_api/model", "systems/etcd_api/responses",
+          "checkers/history/clients", "checkers", "diagnosis", "systems", "output", "run/runner", "tools", "cmd")
 
 
 def check_layers(root):

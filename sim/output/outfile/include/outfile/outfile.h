@@ -1,6 +1,7 @@
 /* Writes an output file. It replaces only an empty file or one of the same format, and readers see
  * either the old or the new content. Symbolic links are followed.
  * Pipes, devices and open descriptors such as /dev/stdout are streams, and are written directly.
+ * A report has $NAME in place of each secret. A scenario keeps its secrets, and then gets mode 600.
  *
  * Functions that return an int return 0, or an error with a message in `why`. */
 #ifndef OUTFILE_OUTFILE_H

@@ -1,12 +1,19 @@
-/* Who may read a results file. */
+/* Who may read a results file. Its rows are exact, so it lists the secrets that they may contain,
+ * and each reader hides those. */
 #ifndef RESULTDB_PRIVACY_H
 #define RESULTDB_PRIVACY_H
 
 struct resultdb;
+struct sqlite3;
 
-/* Leaves the file only to its owner, if its file system and its owner allow that. */
+/* Leaves the file only to its owner, if its file system and its owner allow that. SQLite gives its
+ * journal the same mode. */
 void resultdb_make_private(struct resultdb *store);
-/* Does so if the file that is attached as `other` has a run of a chart. */
+/* Adds the secrets of this process to the file, and makes it private if there are any. */
+void resultdb_save_secrets(struct resultdb *store);
+/* Adds the secrets of the file that is open as `schema` to those of this process. */
+void resultdb_load_secrets(struct sqlite3 *db, const char *schema);
+/* Takes over the secrets of the file that is attached as `other`. A run of a chart has some. */
 void resultdb_inherit_privacy(struct resultdb *store);
 
 #endif

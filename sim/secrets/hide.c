@@ -1,0 +1,200 @@
+/* Finds the known secrets in a text, in the forms that outputs give them. */
+#include <ctype.h>
+#include <strings.h>
+
+#include "base/fmt.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "secrets/secrets.h"
+
+#define CUT_BYTES_MIN 4 /* of the beginning of a value, before "..." */
+
+/* Each function that returns a length returns 0 if the text does not begin with what it looks for.
+ */
+
+static size_t length_of(struct slice text, const char *start)
+{
+    const size_t len = strlen(start);
+    return len <= text.len && strncasecmp((const char *)text.ptr, start, len) == 0 ? len : 0;
+}
+
+static size_t backslashes_length(struct slice text)
+{
+    size_t len = 0;
+    while (len < text.len && text.ptr[len] == '\\') {
+        len++;
+    }
+    return len;
+}
+
+/* For an escape sequence without a backslash in front. */
+static size_t named_length(struct slice text, uint8_t c)
+{
+    static const struct {
+        char c;
+        const char *form;
+    } forms[] = {{'&', "&amp;"},  {'<', "&lt;"},   {'>', "&gt;"},    {'"', "&quot;"},
+                 {'\'', "&#39;"}, {'\'', "'\\''"}, {'\'', "'\\\\''"}};
+    char percent[4];
+    for (size_t i = 0; i < COUNT(forms); i++) {
+        if (forms[i].c == c && length_of(text, forms[i].form) > 0) {
+            return strlen(forms[i].form);
+        }
+    }
+    fmt(percent, sizeof(percent), "%%%02x", c);
+    return length_of(text, percent);
+}
+
+/* For what follows the backslashes of an escape sequence. */
+static size_t escaped_length(struct slice text, uint8_t c)
+{
+    char code[8];
+    if (named_length(text, c) > 0) {
+        return named_length(text, c); /* JSON within HTML */
+    }
+    if (text.len > 0 && text.ptr[0] == (c == '\n' ? 'n' : c == '\t' ? 't' : c)) {
+        return 1;
+    }
+    fmt(code, sizeof(code), length_of(text, "u") > 0 ? "u%04x" : "x%02x", c);
+    return length_of(text, code);
+}
+
+/* For one byte of a value. Text that is quoted twice has several backslashes. */
+static size_t byte_length(struct slice text, uint8_t c)
+{
+    if (text.len == 0 || isalnum(c)) {
+        return text.len > 0 && text.ptr[0] == c ? 1 : 0;
+    }
+    const size_t backslashes = backslashes_length(text);
+    if (backslashes > 0) {
+        const size_t len = c == '\\' ? 0 : escaped_length(slice_from(text, backslashes), c);
+        return c == '\\' || len > 0 ? backslashes + len : 0;
+    }
+    const size_t named = strchr("&%'", text.ptr[0]) != NULL ? named_length(text, c) : 0;
+    return MAX(named, text.ptr[0] == c ? 1U : 0U);
+}
+
+/* For the end of a wrapped line, and the indentation of the next. */
+static size_t line_break_length(struct slice text)
+{
+    size_t len = MAX(length_of(text, "\n"), MAX(length_of(text, "\\n"), length_of(text, "%0a")));
+    while (len > 0 && len < text.len && text.ptr[len] == ' ') {
+        len++;
+    }
+    return len;
+}
+
+static size_t value_length(struct slice text, const char *value)
+{
+    size_t len = 0;
+    for (size_t i = 0; value[i] != '\0';) {
+        const struct slice rest = slice_from(text, len);
+        const size_t byte = byte_length(rest, (uint8_t)value[i]);
+        const size_t line_break = i > 0 ? line_break_length(rest) : 0;
+        if (byte > 0) {
+            len += byte;
+            i += value[i] == '\\' ? strspn(value + i, "\\") : 1;
+        } else if (line_break > 0) {
+            len += line_break;
+            i += strspn(value + i, " ");
+        } else {
+            const bool is_cut = length_of(rest, "...") > 0 || length_of(rest, "…") > 0;
+            return is_cut && i >= CUT_BYTES_MIN ? len : 0;
+        }
+    }
+    return len;
+}
+
+static bool is_in_word(struct slice text, size_t at)
+{
+    return at < text.len && (isalnum(text.ptr[at]) || text.ptr[at] == '_' || text.ptr[at] == '-');
+}
+
+/* True if the text ends with the marker, and then only with quotes or separators. */
+static bool ends_with_marker(struct slice text, const char *marker)
+{
+    static const char *const separators[] = {"=", ":", " ", "'", "\"", "\\", "&quot;", "&#39;"};
+    size_t i = 0;
+    while (i < COUNT(separators) && !slice_ends_with(text, marker)) {
+        const bool is_there = slice_ends_with(text, separators[i]);
+        text.len -= is_there ? strlen(separators[i]) : 0;
+        i = is_there ? 0 : i + 1;
+    }
+    return slice_ends_with(text, marker);
+}
+
+/* A value of letters alone, such as `example`, is also a part of other words. */
+static bool is_meant(const struct secret *secret, struct slice text, size_t at, size_t len)
+{
+    const bool follows_escape = at >= 2 && text.ptr[at - 2] == '\\';
+    const bool continues_word = at > 0 && is_in_word(text, at - 1) && !follows_escape;
+    const bool stands_alone = !continues_word && !is_in_word(text, at + len);
+    if (secret->is_weak) {
+        return stands_alone && ends_with_marker(slice_of(text.ptr, at), secret->marker);
+    }
+    const bool is_word = secret->value[strspn(secret->value, "abcdefghijklmnopqrstuvwxyz")] == '\0';
+    return stands_alone || !is_word;
+}
+
+struct match {
+    const struct secret *secret; /* NULL: there is none */
+    size_t at;
+    size_t len;
+};
+
+/* Returns the first secret from an offset on; of several there, the longest. */
+static struct match next_match(struct slice text, size_t from)
+{
+    struct match best = {NULL, text.len, 0};
+    for (size_t at = from; at < text.len && best.secret == NULL && secrets_at(0) != NULL; at++) {
+        const bool is_name = at > 0 && text.ptr[at - 1] == '$';
+        const struct secret *secret;
+        for (size_t i = 0; (secret = secrets_at(i)) != NULL; i++) {
+            const struct slice rest = slice_from(text, at);
+            const bool may_begin =
+                rest.ptr[0] == (uint8_t)secret->value[0] || !isalnum(rest.ptr[0]);
+            const size_t len = may_begin ? value_length(rest, secret->value) : 0;
+            const bool is_hidden = is_name && slice_starts_with(rest, secret->name);
+            if (len > best.len && !is_hidden && is_meant(secret, text, at, len)) {
+                best = (struct match){secret, at, len};
+            }
+        }
+    }
+    return best;
+}
+
+bool secrets_occur(struct slice text)
+{
+    return next_match(text, 0).secret != NULL;
+}
+
+void secrets_hide(struct slice text, struct buf *out)
+{
+    for (size_t done = 0; done < text.len;) {
+        const struct match match = next_match(text, done);
+        buf_add(out, text.ptr + done, match.at - done);
+        if (match.secret != NULL) {
+            buf_printf(out, "$%s", match.secret->name);
+        }
+        done = match.at + match.len;
+    }
+}
+
+void secrets_shell_word(struct buf *out, const char *before, const char *word)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct mem *mem = mem_pool_mem(pool);
+    const struct slice text = slice_str(text_printf(mem, "%s %s", before, word));
+    size_t done = strlen(before) + 1;
+    do {
+        const struct match match = next_match(text, done);
+        if (match.at > done || match.secret == NULL) {
+            text_shell_word(out, text_copy_slice(mem, slice_of(text.ptr + done, match.at - done)));
+        }
+        if (match.secret != NULL) {
+            buf_printf(out, "\"$%s\"", match.secret->name);
+        }
+        done = match.at + match.len;
+    } while (done < text.len);
+    mem_pool_free(pool);
+}

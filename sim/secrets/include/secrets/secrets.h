@@ -1,0 +1,56 @@
+/* The passwords and tokens that this process has been given.
+ *
+ * Code that reads an input calls a secrets_find function, which adds to one list for the whole
+ * process. Code that prints or writes a report passes the text through secrets_hide, which puts
+ * $NAME in the place of each value. A file that needs the values gets mode 600 instead.
+ *
+ * A *weak* value, such as `p` or `1234`, also occurs in any output by chance. It is hidden only
+ * after its marker, as in `root:p`. */
+#ifndef SECRETS_SECRETS_H
+#define SECRETS_SECRETS_H
+
+#include "base/slice.h"
+
+struct secret {
+    const char *name;   /* of the shell variable that stands for it */
+    const char *marker; /* what precedes it in the input, such as "DB_PASSWORD" or "root:" */
+    const char *value;
+    bool is_weak;
+};
+
+/* The list (list.c) -----------------------------------------------------------------------------*/
+
+/* True for the name of a variable, flag or key such as DB_PASSWORD or api-token. */
+bool secrets_name_marks_one(struct slice name);
+bool secrets_value_is_weak(struct slice value);
+/* Copies the texts, unless the list has them. The name is made valid and unique. */
+void secrets_add(struct slice name, struct slice marker, struct slice value);
+/* Returns NULL after the last one. */
+const struct secret *secrets_at(size_t index);
+
+/* Inputs (find.c) -------------------------------------------------------------------------------*/
+
+enum secrets_scope {
+    SECRETS_ALL,
+    SECRETS_STRONG /* for the steps of a scenario, whose weak passwords are made up for the test */
+};
+
+/* Takes a variable, a flag or a key with its exact value. It is a secret if its name says so, or
+ * has one in the form USER:PASSWORD of a `user` or a URL. */
+void secrets_find_in_setting(struct slice name, struct slice value, enum secrets_scope scope);
+/* Takes the arguments of a program, which end with NULL. */
+void secrets_find_in_words(const char *const *words, enum secrets_scope scope);
+void secrets_find_in_script(const char *script, enum secrets_scope scope);
+/* Appends the text with this process's variable for each $NAME that marks a secret. Returns false,
+ * with only the name in `out`, if one is not set. */
+bool secrets_expand(const char *text, struct buf *out);
+
+/* Outputs (hide.c) ------------------------------------------------------------------------------*/
+
+/* These also recognize a value that is wrapped, cut, or escaped for JSON, XML, a URL or a shell. */
+bool secrets_occur(struct slice text);
+void secrets_hide(struct slice text, struct buf *out);
+/* Like text_shell_word, with "$NAME" for each secret. `before` is the previous word, or "". */
+void secrets_shell_word(struct buf *out, const char *before, const char *word);
+
+#endif

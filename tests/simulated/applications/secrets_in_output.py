@@ -1,0 +1,118 @@
+"""Passwords and tokens reach no output, and only private files: secrets_in_output.py QUORATE [TEST]."""
+import json
+import os
+import pathlib
+import re
+import sys
+import unittest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNMET, BaseCase
+
+MARK = "Zq7x"  # each secret has it, also after any character that gets escaped
+ODD = f"""{MARK} a'b"c<d>&e\\f%g${MARK}"""
+FAILING = "members: 1\nboot: quick\nuntil: 1s\n"
+
+
+class Case(BaseCase):
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(os.umask, os.umask(0o022))
+        self.put_in_path()
+
+    def write(self, name, content, mode=0o600):
+        return super().write(name, content, mode)
+
+    def execute(self, command, code=0, **how):
+        said = super().execute(command, code, **how)
+        self.assertNotIn(MARK, said)
+        return said
+
+    def private_files(self):
+        """Returns the files with a secret, and checks their modes."""
+        files = [file for file in self.dir.rglob("*") if file.is_file() and MARK.encode() in file.read_bytes()]
+        for file in files:
+            self.assertEqual(file.stat().st_mode & 0o777, 0o600, file)
+        return {str(file.relative_to(self.dir)) for file in files}
+
+
+class Options(Case):
+    def test_no_report_has_a_variable_of_the_members(self):
+        scenario = self.write_scenario(FAILING + "expect: [{at: end, elections: 5}]")
+        options = "--on=sim:etcd", "--env", f"A=1,DB_PASSWORD={ODD}"
+        said = self.quorate("campaign", scenario, *options, "--seeds=1..1", "--jobs=1", "--db=r.db", "--junit=junit.xml",
+                            "--annotate", code=UNMET)
+        self.assertIn('DB_PASSWORD="$DB_PASSWORD"', said)
+        json.loads(self.quorate("run", scenario, *options, "--json", "--db=one.db", code=UNMET))
+        self.quorate("merge", "r.db", "-o", "merged.db")
+        self.quorate("report", "--db=merged.db", "-o", "report")
+        self.assertIn("$DB_PASSWORD", self.quorate("report", "--db=one.db", "--markdown"))
+        self.quorate("replay", "--db=one.db", code=UNMET)
+        self.quorate("shrink", "--db=one.db", "-o", "small.yaml", "--jobs=1")
+        self.assertEqual(self.private_files(), {"r.db", "one.db", "merged.db"})
+
+    def test_a_printed_command_works_with_the_variables(self):
+        scenario = self.write_scenario(FAILING + "apps: {w: {}}")
+        self.write("show.sh", 'echo "got $API_TOKEN and $2"; exit 1')
+        self.env["MY_PASSWORD"] = f"{MARK}-root"
+        said = self.quorate("run", scenario, "--db=r.db", "--verbose", "--root-password", f"{MARK}-root",
+                            "--app", f"w=API_TOKEN='{MARK} token' sh show.sh --user bob:{MARK}-bob", code=UNMET)
+        self.assertIn("got $API_TOKEN and bob:$BOB_PASSWORD", said)
+        self.env.update(API_TOKEN=f"{MARK} token", BOB_PASSWORD=f"{MARK}-bob")
+        replay = re.search(r"quorate replay .*", said)[0]
+        self.assertIn('--root-password "$MY_PASSWORD"', replay)
+        self.assertIn("the same run as recorded", self.execute(["sh", "-c", replay], UNMET))
+        self.assertEqual(self.private_files(), {"r.db"})
+
+    def test_a_short_password_is_hidden_only_where_it_is_one(self):
+        said = self.quorate("run", self.write_scenario(FAILING), "--root-password=e", "--",
+                            "env", "DB_PASSWORD=1", "TOKEN_TTL=300000", "sh", "-c", "false --user root:s", code=UNMET)
+        self.assertIn("""--root-password "$ROOT_PASSWORD" -- env DB_PASSWORD="$DB_PASSWORD" TOKEN_TTL=300000 sh -c """
+                      """'false --user root:'"$ROOT_PASSWORD_2\"""", said)
+        self.assertIn("seed 1", said)
+
+    def test_a_run_without_secrets_leaves_an_ordinary_file(self):
+        scenario = self.write_scenario(FAILING, "ctl: 'user add root:secret'")
+        self.quorate("run", scenario, "--on=sim:etcd", "--db=r.db", "--flag=auth-token=simple", "--env=TOKEN_FILE=/etc/token")
+        self.assertEqual((self.dir / "r.db").stat().st_mode & 0o777, 0o644)
+
+    def test_a_runbook(self):
+        self.write("script.sh", 'set -x; etcdctl --endpoints=10.0.0.1:2379 put a "$1"; exit 1')
+        self.quorate("runbook", "--jobs=1", "--members=1", "--root-password", f"{MARK}-root", "--",
+                     "sh", "script.sh", f"https://me:{MARK}-url@example.test/", code=UNMET)
+        self.assertLessEqual({pathlib.Path(name).suffix for name in self.private_files()}, {".db"})
+
+
+class Files(Case):
+    def test_a_scenario_keeps_its_secrets_only_in_private_files(self):
+        command = """sh -c 'echo "$APP_PASSWORD"; exit 1'"""
+        scenario = self.write_scenario(FAILING + f"apps: {{w: {{env: {{APP_PASSWORD: {json.dumps(MARK + '<&>' + MARK)}}}}}}}",
+                                       f"ctl: 'user add bob:{MARK}-bob'")
+        app = "--app", "w=" + command
+        self.assertIn("$APP_PASSWORD", self.quorate("run", scenario, *app, "--db=r.db", "--files=out", "--verbose", code=UNMET))
+        self.quorate("report", "--db=r.db", "-o", "report")
+        self.quorate("replay", "--db=r.db", "--trace", *app, code=UNMET)
+        self.assertIn("-o FILE keeps their values", self.quorate("record", "--db=r.db", *app))
+        self.write("recorded.yaml", "earlier", 0o644)
+        self.quorate("record", "--db=r.db", "-o", "recorded.yaml", *app)
+        self.assertEqual({name for name in self.private_files() if not name.startswith("out")},
+                         {"s.yaml", "r.db", "recorded.yaml"})
+
+    def test_a_suite_takes_secrets_from_its_file_or_the_environment(self):
+        self.write_scenario(FAILING + "expect: [{at: end, elections: 5}]")
+        self.write("quorate.yaml", "tests:\n  t:\n    scenarios: [s.yaml]\n    on: sim:etcd\n    seeds: 1..1\n"
+                                   f"    env: {{API_TOKEN: {MARK}-token, DB_PASSWORD: $CI_PASSWORD}}\n")
+        self.assertIn("CI_PASSWORD is not set", self.refusal("test"))
+        self.env["CI_PASSWORD"] = f"{MARK}-ci"
+        self.quorate("test", "--jobs=1", code=UNMET)
+        [results] = self.private_files() - {"quorate.yaml"}
+        self.assertIn(f"DB_PASSWORD={MARK}-ci".encode(), (self.dir / results).read_bytes())
+
+    def test_a_configuration_file(self):
+        self.write("start.sh", f"ETCD_ROOT_PASSWORD={MARK}-root\netcd --name a $ETCD_ROOT_PASSWORD\n")
+        said = self.quorate("run", self.write_scenario(FAILING), "--on=sim:etcd", "--config-file=start.sh", code=2)
+        self.assertIn('"$ETCD_ROOT_PASSWORD" is no flag', said)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -111,14 +111,15 @@ class Rows(Case):
 
     def test_an_outage_without_a_leader_cuts_off_all_instances(self):
         file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}")
-        command = "echo leading; etcdctl get a; echo following" + SLEEP
+        command = "sleep 0.$QUORATE_INSTANCE; echo leading; etcdctl get a; echo following" + SLEEP
         self.listed(file, command)
         self.assertNotIn("hit no instance", self.run_case("outage", command))
 
     def test_an_outage_that_misses_with_another_seed_keeps_the_table_from_passing(self):
         file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}",
                          "at: 4s, crash: w, for: 1s..11s")
-        cases = self.cases(file, "echo leading; etcdctl get a" + SLEEP, "--seeds", "1..4", code=UNDECIDED)
+        cases = self.cases(file, "[ $QUORATE_INSTANCE = 2 ] || echo leading; etcdctl get a" + SLEEP, "--seeds", "1..4",
+                           code=UNDECIDED)
         self.assertEqual(cases["outage"]["result"], "missed")
         self.assertIn("the outage cuts off no instance", str(self.said))
 

@@ -36,6 +36,7 @@ BUILT_IN = [(THREE, steps) for steps in (
     "{save-dir: n3, as: old}, {crash: n3}, "
     "{start: {member: n3, dir: old, data: elsewhere, peer: 'http://10.0.1.3:2380', flags: {snapshot-count: 5}}}",
     "{crash: n3}, {start: {member: n3, address: 10.0.1.3}, expect: {exit: 1, log: error, within: 1s}}",
+    "{restart: n3, expect: {log: {etcd: starting, quorated: election}, within: 1s}}",
     "{exit: n3, within: 1s}",
     "{crash: {member: n2, call: 10}}, {crash: {member: n3, probe: raft.step_down}}, {crash: {member: n3, sync: 2, file: wal}}",
     "{partition: {isolate: n3}, keep: clients, as: cut}, {heal: cut}, {partition: {bridge: n1}}, {partition: {ring: all}}, "

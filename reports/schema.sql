@@ -155,8 +155,7 @@ CREATE TABLE IF NOT EXISTS bound ( -- the bounds of a figure, if they differ bec
 CREATE TABLE IF NOT EXISTS secret ( -- the secrets that other tables may contain; reports show $NAME instead, and the file has mode 600
     name         TEXT NOT NULL, -- of the variable that stands for it
     marker       TEXT NOT NULL, -- what precedes it in the input, such as DB_PASSWORD or root:
-    value        TEXT NOT NULL, -- as it was given
-    UNIQUE (marker, value)      -- each process that writes to the file adds its own
+    value        TEXT NOT NULL, UNIQUE (marker, value) -- as it was given
 );
 
 CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clients of a run called

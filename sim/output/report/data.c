@@ -64,7 +64,7 @@ int report_open(const char *path, struct mem *mem, struct report_file **out, str
     if (resultdb_add_views(file->db) != 0) {
         return refuse(file, ERR_FORMAT, sqlite3_errmsg(file->db), why);
     }
-    resultdb_load_secrets(file->db, "main");
+    resultdb_load_secrets(file->db);
     *out = file;
     return 0;
 }

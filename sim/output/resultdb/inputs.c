@@ -5,7 +5,6 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
-#include "scenario/given_secrets.h"
 
 #define VALUES_MAX 65536 /* of one row */
 
@@ -241,6 +240,5 @@ struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem
         inputs.from_config.path = source.items[0];
     }
     read_image_checksums(&from, &inputs.apps);
-    given_secrets_in_inputs(&inputs, mem); /* a file of an earlier release does not list them */
     return inputs;
 }

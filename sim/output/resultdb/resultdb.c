@@ -23,7 +23,7 @@ int resultdb_connect(const char *path, int flags, sqlite3 **db)
     int err = sqlite3_open_v2(path, db, flags, NULL) == SQLITE_OK ? 0 : ERR_IO;
     if (err == 0) {
         sqlite3_busy_timeout(*db, BUSY_MS);
-        resultdb_load_secrets(*db, "main");
+        resultdb_load_secrets(*db);
     }
     return err;
 }

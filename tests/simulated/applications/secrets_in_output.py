@@ -1,8 +1,10 @@
 """Passwords and tokens reach no output, and only private files: secrets_in_output.py QUORATE [TEST]."""
+import contextlib
 import json
 import os
 import pathlib
 import re
+import sqlite3
 import sys
 import unittest
 
@@ -107,6 +109,15 @@ class Files(Case):
         self.quorate("test", "--jobs=1", code=UNMET)
         [results] = self.private_files() - {"quorate.yaml"}
         self.assertIn(f"DB_PASSWORD={MARK}-ci".encode(), (self.dir / results).read_bytes())
+
+    def test_a_results_file_of_an_earlier_release_does_not_list_its_secrets(self):
+        self.quorate("campaign", self.write_scenario(FAILING), "--seeds=1..1", "--jobs=1", "--db=old.db", "--",
+                     "env", f"DB_PASSWORD={MARK}-old", "false", code=UNMET)
+        with contextlib.closing(sqlite3.connect("old.db")) as db:
+            db.execute("DROP TABLE secret")
+        self.assertIn("$DB_PASSWORD", self.quorate("merge", "old.db", "-o", "merged.db"))
+        self.quorate("report", "--db=old.db", "-o", "report")
+        self.assertEqual(self.private_files(), {"old.db", "merged.db"})
 
     def test_a_configuration_file(self):
         self.write("start.sh", f"ETCD_ROOT_PASSWORD={MARK}-root\netcd --name a $ETCD_ROOT_PASSWORD\n")

@@ -11,8 +11,8 @@ struct sqlite3;
 void resultdb_make_private(struct resultdb *store);
 /* Adds the secrets of this process to the file, and makes it private if there are any. */
 void resultdb_save_secrets(struct resultdb *store);
-/* Adds the secrets of the file that is open as `schema` to those of this process. */
-void resultdb_load_secrets(struct sqlite3 *db, const char *schema);
+/* Adds the secrets of the file to those of this process. */
+void resultdb_load_secrets(struct sqlite3 *db);
 /* Takes over the secrets of the file that is attached as `other`. A run of a chart has some. */
 void resultdb_inherit_privacy(struct resultdb *store);
 

@@ -68,11 +68,10 @@ class Defaults(Case):
 
     def test_the_oracle_knows_the_default_of_pre_vote(self):
         """Without pre-vote, a member that sends and hears nothing deposes the leader again and again."""
-        file = self.write_scenario("members: 3\nleader: n1\nprobe: {put: 200ms}\nuntil: 8s\n"
-                                   "expect: [{during: 7s .. 8s, writes: must}]",
+        file = self.write_scenario("members: 3\nleader: n1\nuntil: 4s",
                                    "at: 1s, link: other-members -> n3, messages: all, loss: 100%")
-        self.quorate("run", file, *ON, code=UNMET if self.is_3_4 else 0)
-        self.quorate("run", file, *ON, "--flag", "pre-vote=true")
+        self.assertEqual("must 100%" in self.quorate("run", file, *ON, "--verbose"), not self.is_3_4)
+        self.assertIn("must 100%", self.quorate("run", file, *ON, "--verbose", "--flag", "pre-vote=true"))
 
     def test_a_stored_run_keeps_the_flag_that_its_release_added(self):
         self.quorate("run", "t.yaml", *ON, "--db", "r.db")

@@ -7,7 +7,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import UNMET, BaseCase
+from support.case import STALLED, UNMET, BaseCase
 
 ON = "--on", "sim:etcd"
 LINE = "Quorate adds --logger=zap"
@@ -66,12 +66,13 @@ class Defaults(Case):
         self.quorate("run", file, *ON, code=UNMET if self.is_3_4 else 0)
         self.quorate("run", file, *ON, "--flag", "pre-vote=true")
 
-    def test_the_oracle_knows_the_default_of_pre_vote(self):
-        """Without pre-vote, a member that sends and hears nothing deposes the leader again and again."""
-        file = self.write_scenario("members: 3\nleader: n1\nuntil: 4s",
-                                   "at: 1s, link: other-members -> n3, messages: all, loss: 100%")
-        self.assertEqual("must 100%" in self.quorate("run", file, *ON, "--verbose"), not self.is_3_4)
-        self.assertIn("must 100%", self.quorate("run", file, *ON, "--verbose", "--flag", "pre-vote=true"))
+    def test_the_checkers_know_the_default_of_pre_vote(self):
+        """The stall is recognised only if the oracle knows that pre-vote is off."""
+        text = self.stdout("scenario", "show", "etcd-no-leader-with-quorum")
+        self.assertIn("flags: {pre-vote: false}\n", text)
+        file = self.write("default.yaml", text.replace("flags: {pre-vote: false}\n", ""))
+        said = self.quorate("run", file, *ON, code=STALLED if self.is_3_4 else 0)
+        self.assertEqual("known:   no-leader-with-quorum" in said, self.is_3_4)
 
     def test_a_stored_run_keeps_the_flag_that_its_release_added(self):
         self.quorate("run", "t.yaml", *ON, "--db", "r.db")

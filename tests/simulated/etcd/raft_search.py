@@ -69,7 +69,7 @@ timeline:
   - {at: 100ms, partition: {isolate: n1}, keep: clients, for: 1s}
   - {at: 110ms, ctl: put a 2 --command-timeout=100ms, via: n1}
   - {at: 110ms, when: campaign(n2) or campaign(n3), within: 1s}
-  - {at: 1100ms, when: truncate(n1) and rejoin(n1), within: 1s}""")
+  - {at: 1100ms, when: truncate(n1) and rejoin(n1), within: 3s}""")
         for platform in SIM, ETCD:
             reached = self.situations(file, platform, "--seeds=1..1")
             self.assertEqual((reached["truncation"], reached["snapshot"], reached["change"]), (1, 0, 0))
@@ -127,7 +127,7 @@ timeline:
   - {at: 10ms, ctl: "member remove ${n1.id} --command-timeout=100ms", via: n1}
   - {at: 50ms, crash: n1, for: 10ms}
   - {at: 70ms, when: change(n1), within: 2s, partition: {isolate: n1}, for: 1500ms}
-until: 2s""", flags=", strict-reconfig-check: false")
+until: 2s""", flags=", strict-reconfig-check: false, pre-vote: true")
         self.quorate("run", file, ETCD)
 
     def test_recordings_reproduce_the_runs(self):

@@ -5,9 +5,14 @@
 #include "journal/runbook.h"
 #include "pb/rpc.pb-c.h"
 
+uint64_t put_key_hash(struct slice key)
+{
+    return hash64(key.ptr, key.len, 0);
+}
+
 uint64_t put_hash(struct slice key, struct slice value)
 {
-    return hash64(value.ptr, value.len, hash64(key.ptr, key.len, 0));
+    return hash64(value.ptr, value.len, put_key_hash(key));
 }
 
 bool content_has(const struct database_content *content, uint64_t hash, revision_t revision)

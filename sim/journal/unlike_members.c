@@ -98,7 +98,8 @@ struct unlike_facts unlike_facts_of(const struct journal *journal,
         if (differs) {
             *PUSH(journal, result.facts) = (struct unlike_fact){
                 first->name, values_in_words(journal, values),
-                has_kind(first->name, SETTING_PATH) || strcmp(first->name, "log-outputs") == 0};
+                has_kind(first->name, SETTING_PATH) || strcmp(first->name, "log-outputs") == 0,
+                older != 0 && usual->is_given && !usual->is_default && usual->unadded == NULL};
         }
     }
     return result;

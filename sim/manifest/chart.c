@@ -123,20 +123,10 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem,
     return r->error == NULL ? chart : NULL;
 }
 
-size_t chart_replicas(struct chart *chart, const char **refusal)
+size_t chart_replicas(const struct chart *chart, const char **refusal)
 {
-    const struct pod_commands *given = &chart->options.apps.member;
-    const size_t own = chart->first->replicas;
     *refusal = chart->refusal_of_usual;
-    if (is_rendered(chart) && strstr(given->render, "QUORATE_REPLICAS") != NULL &&
-        given->replicas == 0 && own != POD_REPLICAS_USUAL && *refusal == NULL) {
-        chart_warn(chart,
-                   text_printf(chart->mem,
-                               "the StatefulSet %s has `replicas: %zu` although $QUORATE_REPLICAS "
-                               "is %d; check the name of the value in --render",
-                               chart->first->name, own, POD_REPLICAS_USUAL));
-    }
-    return own;
+    return chart->first->replicas;
 }
 
 void chart_name_pods(const struct chart *chart, struct scenario **cases)
@@ -236,16 +226,13 @@ void chart_prepare(struct chart *chart, const struct scenario *s)
     }
 }
 
-void chart_warn_of_unused_options(struct chart *chart)
+bool chart_has_unused_upgrade_from(const struct chart *chart)
 {
     bool is_used = chart == NULL || chart->options.apps.member.upgrade_from == NULL;
     for (size_t size = 0; size < SIZES && !is_used; size++) {
         is_used = is_made(&chart->earlier[size].installation);
     }
-    if (!is_used) {
-        chart_warn(chart, "--upgrade-from has no effect, because no case has the step `upgrade`; "
-                          "the campaign chart-basics has one");
-    }
+    return !is_used;
 }
 
 static struct rendered rendered_of(const struct rendering *rendering)

@@ -98,14 +98,15 @@ static bool serves_all_pods(const struct manifest *m, const struct manifest_serv
     return false;
 }
 
-/* Only warns if clients have another Service, or if the port is a further one of their Service. */
+/* It is only a gap if clients have another Service, or if the port is a further one of theirs. */
 static void report(struct reading *r, const struct tree *at, bool is_further, const char *defect)
 {
     const char *name = r->current->name;
     ARRAY_EACH (service, r->manifest->services) {
         if ((is_further || strcmp(service->name, name) != 0) &&
             serves_all_pods(r->manifest, service)) {
-            reading_warn(r, "the Service %s %s", name, defect);
+            reading_gap(r, "the Service %s %s; correct it, or pass --leave-out Service/%s", name,
+                        defect, name);
             return;
         }
     }

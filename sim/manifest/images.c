@@ -292,10 +292,11 @@ void images_resolve(struct reading *r, const struct tree *t, struct manifest_con
             reading_warn(r, "without --image, the container %s runs this machine's tools", c->name);
         }
         if (runs_tools(c) && image.is_shell_assumed) {
-            reading_warn(r,
-                         "a pass assumes that the image of the container %s has a shell, which "
-                         "newer images of etcd lack; its tag does not tell, so pass --image %s=DIR",
-                         c->name, c->name);
+            reading_gap(r,
+                        "a pass assumes that the image of the container %s has a shell, which "
+                        "newer images of etcd lack; its tag does not tell, so pass --image %s=DIR, "
+                        "or --leave-out Image/%s if it has one",
+                        c->name, c->name, c->name);
         }
         shells_provide(r, t, image.shell, c);
     }

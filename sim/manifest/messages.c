@@ -1,4 +1,4 @@
-/* The errors, omissions and warnings of a manifest. */
+/* The errors, omissions, gaps and warnings of a manifest. */
 #include <strings.h>
 
 #include "reading.h"
@@ -66,6 +66,16 @@ void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, 
     va_end(args);
     *ARRAY_PUSH(r->mem, r->manifest->omissions) =
         (struct manifest_omission){.text = text, .occasions = occasions};
+}
+
+void reading_gap(struct reading *r, const char *format, ...)
+{
+    if (r->manifest->gaps.count < WARNINGS_MAX) {
+        va_list args;
+        va_start(args, format);
+        *ARRAY_PUSH(r->mem, r->manifest->gaps) = message(r->mem, NULL, NULL, format, args);
+        va_end(args);
+    }
 }
 
 void reading_warn(struct reading *r, const char *format, ...)

@@ -26,6 +26,12 @@ static size_t size_of_chart(const struct pod_commands *given, struct buf *why)
                    "the StatefulSet has `replicas: %zu`, but a chart is tested with 1 to %d pods; "
                    "render it with such a number",
                    own, POD_REPLICAS_MAX);
+    } else if (given->replicas == 0 && own != POD_REPLICAS_USUAL && given->render != NULL &&
+               strstr(given->render, "QUORATE_REPLICAS") != NULL) {
+        buf_printf(why,
+                   "the StatefulSet has `replicas: %zu` although $QUORATE_REPLICAS is %d; check "
+                   "the name of the value in --render, or pass --replicas %zu",
+                   own, POD_REPLICAS_USUAL, own);
     }
     return own;
 }

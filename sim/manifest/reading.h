@@ -77,6 +77,8 @@ void reading_flaw(struct reading *r, const char *flaw);
 void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, const char *format,
                   ...) __attribute__((format(printf, 4, 5)));
 void reading_warn(struct reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Adds to manifest.gaps. Unlike an omission, a gap replaces no failure. */
+void reading_gap(struct reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 bool reading_leaves_out(struct reading *r, const char *kind, const char *name);
 /* Counts a variable or a file. Returns false after an error if the pod has too many. */
 bool reading_has_room(struct reading *r, const struct tree *at, size_t bytes);

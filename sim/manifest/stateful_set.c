@@ -124,10 +124,10 @@ static void check_account(struct reading *r)
                                   field_text(r, r->pod_spec, "serviceAccount", "default"));
     if (strcmp(name, "default") != 0 && object_find(r, "ServiceAccount", name) == NULL &&
         !reading_leaves_out(r, "ServiceAccount", name)) {
-        reading_warn(r,
-                     "the ServiceAccount %s is not in the manifest; Kubernetes creates no pod "
-                     "unless it exists",
-                     name);
+        reading_gap(r,
+                    "the ServiceAccount %s is not in the manifest; Kubernetes creates no pod "
+                    "unless it exists; if it does, pass --leave-out ServiceAccount/%s",
+                    name, name);
     }
 }
 
@@ -280,6 +280,8 @@ bool stateful_set_read(struct reading *r)
     client_services_check(r);
     network_policies_check(r);
     other_objects_check(r);
+    m->has_open_claims = reading_leaves_out(r, "Field", "fsGroup");
+    m->leaves_out_readiness = reading_leaves_out(r, "Probe", "readiness");
     m->objects_hash = hash_used_objects(r);
     m->image = field_text(r, r->container, "image", "");
     r->current = r->set;

@@ -7,7 +7,6 @@
 #include "impl.h"
 #include "journal/member_sets.h"
 #include "journal/runbook.h"
-#include "journal/runbook_warnings.h"
 #include "upgrade.h"
 
 #define JSON_KEYS_MAX 100
@@ -134,7 +133,7 @@ static void write_json(const struct run_differences *d, struct buf *out)
     }
     json_key_array(&j, "restore");
     ARRAY_EACH (caveat, d->journal->caveats) {
-        if (is_restore_cost(d->journal, caveat)) {
+        if (difference_has_caveat(d->journal, caveat)) {
             json_cstr(&j, caveat->text);
         }
     }
@@ -173,6 +172,13 @@ void difference_json(const struct shown_difference *shown, struct json *j)
 /* Packing and printing --------------------------------------------------------------------------*/
 
 /* The two numbers and the JSON have a line each. The lines for a terminal follow. */
+bool difference_has_caveat(const struct journal *journal, const struct caveat *caveat)
+{
+    const struct cluster_states *states = journal->runbook->states;
+    return journal->s->runbook && caveat->kind == CAVEAT_RESTORED && states != NULL &&
+           states->before.is_taken && states->after.is_taken;
+}
+
 void difference_pack(const struct journal *journal, struct buf *out)
 {
     const struct cluster_states *states = journal->runbook->states;

@@ -9,7 +9,6 @@
 #include "figures/labels.h"
 #include "journal/endpoints.h"
 #include "journal/member_sets.h"
-#include "journal/runbook_warnings.h"
 
 #define NAMES_SHOWN   5  /* of keys, backups and defaults */
 #define NAME_COLUMNS  60 /* of a key or a path */
@@ -425,7 +424,7 @@ void difference_write_lines(const struct run_differences *d, struct buf *out)
     add_changes(&rebooted);
     made.label = "restore";
     ARRAY_EACH (caveat, d->journal->caveats) {
-        if (is_restore_cost(d->journal, caveat)) {
+        if (difference_has_caveat(d->journal, caveat)) {
             add_line(&made, caveat->text);
         }
     }

@@ -3,7 +3,6 @@
 
 #include "base/each.h"
 #include "base/json.h"
-#include "journal/runbook_warnings.h"
 #include "output/coverage.h"
 
 struct run_outcome output_outcome(const struct journal *journal)
@@ -97,9 +96,9 @@ void write_remarks(const struct journal *journal, struct buf *out)
 {
     buf_add_slice(out, difference_of_run(journal).lines);
     ARRAY_EACH (caveat, journal->caveats) {
-        if (is_runbook_warning(journal, caveat)) {
+        if (caveat_is_finding(caveat->kind)) {
             add_line("warning\t", caveat->text, out);
-        } else if (!is_about_runbook(journal, caveat) && !caveat_is_not_done(caveat->kind)) {
+        } else if (!difference_has_caveat(journal, caveat) && !caveat_is_not_done(caveat->kind)) {
             add_line(LABEL_CAVEAT "\t", caveat->text, out);
         }
     }

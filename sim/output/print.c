@@ -12,7 +12,6 @@
 #include "figures/no_space.h"
 #include "journal/renamed_flags.h"
 #include "journal/rule_results.h"
-#include "journal/runbook_warnings.h"
 #include "rules/sums.h"
 #include "rules/triggers.h"
 #include "scenario/added_flags.h"
@@ -168,8 +167,8 @@ static bool is_in_failure(const struct journal *journal, const struct caveat *ca
 static bool is_minor(const struct journal *journal, const struct caveat *caveat)
 {
     return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat) &&
-           !is_in_failure(journal, caveat) && !is_about_runbook(journal, caveat) &&
-           !is_pod_warning(journal, caveat);
+           !is_in_failure(journal, caveat) && !caveat_is_finding(caveat->kind) &&
+           !difference_has_caveat(journal, caveat);
 }
 
 static void print_prominent_caveats(struct printing *t)
@@ -178,7 +177,7 @@ static void print_prominent_caveats(struct printing *t)
         if (is_in_failure(t->journal, caveat)) {
             continue;
         }
-        if (is_runbook_warning(t->journal, caveat) || is_pod_warning(t->journal, caveat)) {
+        if (caveat_is_finding(caveat->kind)) {
             print_counted(t, LABEL_WARNING, caveat->text, 1);
         } else if (is_prominent(caveat)) {
             print_counted(t, LABEL_CAVEAT, caveat->text, caveat->count);

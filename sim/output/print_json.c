@@ -5,7 +5,6 @@
 
 #include "base/each.h"
 #include "base/json.h"
-#include "journal/runbook_warnings.h"
 #include "manifest/warnings.h"
 #include "rules/sums.h"
 #include "scenario/driver.h"
@@ -45,7 +44,7 @@ static void json_runbook(const struct journal *journal, struct json *j)
     coverage_json(&coverage, j);
     json_key_array(j, "runbook_warnings");
     ARRAY_EACH (caveat, journal->caveats) {
-        if (is_runbook_warning(journal, caveat)) {
+        if (caveat_is_finding(caveat->kind)) {
             json_cstr(j, caveat->text);
         }
     }

@@ -25,6 +25,8 @@ static const struct key_rule keys[] = {
      "Puts a few keys before the timeline begins; default: only with `quorate runbook`"},
     {"backup", IN(struct scenario, runbook_backup), "bool",
      "Requires a usable backup when the script reports success; default: only if it takes one"},
+    {"may-decline", IN(struct scenario, runbook_may_decline), "bool",
+     "Lets the script give up after a fault, before its first change; default: false"},
 };
 
 void runbook_read(struct parser *p, void *into, const struct tree *t)

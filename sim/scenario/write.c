@@ -541,6 +541,7 @@ static void write_runbook(const struct scenario *s, struct buf *out)
         buf_printf(&keys, ", voters: %llu", (unsigned long long)s->runbook_voters);
     }
     buf_add_str(&keys, s->runbook_backup ? ", backup: true" : "");
+    buf_add_str(&keys, s->runbook_may_decline ? ", may-decline: true" : "");
     buf_add_str(&keys, s->puts_first_keys ? ", first-keys: true" : "");
     buf_add_str(&keys, s->splits_logins ? ", split-logins: true" : "");
     if (keys.len > 0) {

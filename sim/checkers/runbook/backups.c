@@ -241,8 +241,11 @@ static void accept(struct journal *journal)
     journal->runbook->is_backup = only_backs_up(journal);
     ARRAY_EACH (file, journal->runbook->backups->files) {
         if (file->kind == LEFT_DAMAGED) {
-            warn_of(journal, text_printf(journal->mem, "beside a usable backup, %s",
-                                         damage_of(journal, file)));
+            /* A fault can cut off a transfer that the runbook then repeats to another file. */
+            journal_add_caveat(
+                journal, journal->runbook->met_fault ? CAVEAT_UNFINISHED : CAVEAT_BAD_BACKUP,
+                text_printf(journal->mem, "beside a usable backup, %s", damage_of(journal, file)),
+                1);
             return;
         }
     }
@@ -265,9 +268,18 @@ static void require(struct journal *journal, const struct backup_place *place)
         return;
     }
     accept(journal);
-    if (is_volatile(best.file)) {
-        warn_of(journal, text_printf(journal->mem, "a reboot removes the only usable backup, %s",
-                                     left_file_name(journal, best.file)));
+    if (!is_volatile(best.file)) {
+        return;
+    }
+    const char *text = text_printf(journal->mem, "a reboot removes the only usable backup, %s",
+                                   left_file_name(journal, best.file));
+    if (place != NULL) {
+        warn_of(journal, text); /* the effect asks for that path */
+    } else {
+        const char *advice = is_lost_in_reboots(best.file)
+                                 ? "write it to a directory such as /var/backups"
+                                 : "only if that is meant, name its path in --effect backup=PATH";
+        report_flaw(journal, CAVEAT_BAD_BACKUP, text_printf(journal->mem, "%s\n%s", text, advice));
     }
 }
 

@@ -88,3 +88,13 @@ void warn_of(struct journal *journal, const char *text)
 {
     journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
 }
+
+void report_flaw(struct journal *journal, enum caveat_kind kind, const char *text)
+{
+    journal_add_caveat(journal, reports_success(journal) ? kind : CAVEAT_UNFINISHED, text, 1);
+}
+
+void report_gap(struct journal *journal, const char *text)
+{
+    journal_add_caveat(journal, CAVEAT_RUNBOOK_UNTESTED, text, 1);
+}

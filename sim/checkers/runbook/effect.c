@@ -159,9 +159,12 @@ static bool check_observed(struct journal *journal, const struct comparison *aft
  * to have been true before the damage. */
 static bool was_true_before(const struct journal *journal, const struct runbook_effect *e)
 {
-    const bool names_a_state = e->version != NULL || e->voters != 0 || e->settings.count > 0 ||
-                               (e->added | e->removed | e->learners) != 0;
     const struct cluster_state *before = &journal->runbook->states->before;
+    /* The voters of a restored or forced cluster are the runbook's work, whatever they were. */
+    const bool names_voters =
+        e->voters != 0 && journal->runbook->states->after.epoch == before->epoch;
+    const bool names_a_state = e->version != NULL || names_voters || e->settings.count > 0 ||
+                               (e->added | e->removed | e->learners) != 0;
     if (!names_a_state || e->backups.count > 0 || before->members == 0 || before->damaged != 0 ||
         journal->runbook->start.is_declared) {
         return false;
@@ -180,6 +183,25 @@ static bool still_requires_certificates(const struct comparison *c)
         requires |= auth != NULL && strcmp(auth, "false") == 0 && cas != NULL && *cas != '\0';
     }
     return requires && effect_names_setting(c->effect, "client-cert-auth");
+}
+
+/* Reports the parts of an effect that hold without any work of the runbook. */
+static void check_tested(struct journal *journal, const struct comparison *after)
+{
+    if (was_true_before(journal, after->effect)) {
+        report_gap(journal,
+                   text_printf(journal->mem,
+                               "all that the effect names was already true before the runbook%s; "
+                               "begin with another cluster, or state --effect none",
+                               still_requires_certificates(after)
+                                   ? " (with a trusted-ca-file, etcd requires client certificates "
+                                     "whatever client-cert-auth says)"
+                                   : ""));
+    }
+    if (after->effect->lets_revision_go_back && after->after->epoch == after->before->epoch) {
+        report_gap(journal, "the effect allows a restore, but the members run on their old data; "
+                            "begin with --from lost-data, or remove `revision=any`");
+    }
 }
 
 void check_runbook_effect(const struct facts *facts)
@@ -220,14 +242,6 @@ void check_runbook_effect(const struct facts *facts)
     if (check_observed(journal, &after, &rebooted) &&
         !rule_has_failed(journal, RULE_RUNBOOK_EFFECT)) {
         rule_held(journal, RULE_RUNBOOK_EFFECT);
-        if (was_true_before(journal, &effect)) {
-            warn_of(journal,
-                    text_printf(journal->mem,
-                                "all that the effect names was already true before the runbook%s",
-                                still_requires_certificates(&after)
-                                    ? "; with a trusted-ca-file, etcd requires client certificates "
-                                      "whatever client-cert-auth says"
-                                    : ""));
-        }
+        check_tested(journal, &after);
     }
 }

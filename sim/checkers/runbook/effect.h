@@ -86,6 +86,8 @@ uint64_t members_at_named_port(const struct journal *journal);
 /* effect_unnamed.c */
 /* Adds the changes that the effect does not name. Those that others can follow from come first. */
 void effect_compare_unnamed(struct comparison *c, const struct difference *difference);
+/* Adds one finding if keys have changed that the effect does not name. */
+void effect_compare_keys(struct comparison *c, const struct difference *difference);
 bool effect_names_setting(const struct runbook_effect *e, const char *name);
 /* Returns the members that the runbook has added in place of a member on the same machine. */
 uint64_t members_added_again(const struct journal *journal, const struct cluster_state *after);

@@ -326,7 +326,7 @@ static const char *key_change_in_words(const struct journal *journal,
                        shortened(journal, value_in_words(journal, change->after)), place);
 }
 
-static void compare_keys(struct comparison *c, const struct difference *difference)
+void effect_compare_keys(struct comparison *c, const struct difference *difference)
 {
     const struct journal *journal = c->journal;
     struct remains shown = {.words.mem = journal->mem};
@@ -407,7 +407,7 @@ void effect_compare_unnamed(struct comparison *c, const struct difference *diffe
     compare_topic(c, difference, TOPIC_CERTIFICATES);
     compare_topic(c, difference, TOPIC_MEMBERS);
     compare_topic(c, difference, TOPIC_SETTINGS);
-    compare_keys(c, difference);
+    effect_compare_keys(c, difference);
     compare_loss(c, difference, TOPIC_REVISION);
     compare_loss(c, difference, TOPIC_BACKUPS);
 }

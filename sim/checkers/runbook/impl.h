@@ -46,8 +46,13 @@ const char *host_noun(const struct journal *journal);
 const char *printable(const struct journal *journal, const char *text);
 /* True if the last attempt has exited with 0. */
 bool reports_success(const struct journal *journal);
-/* Adds a warning to the run, and to its cell of the table. */
+/* Adds a note to the run, and to its cell of the table. */
 void warn_of(struct journal *journal, const char *text);
+/* Adds a flaw of the cluster that the runbook leaves. If the runbook has exited with an error, it
+ * has not claimed to be done, and gets only a note. */
+void report_flaw(struct journal *journal, enum caveat_kind kind, const char *text);
+/* Adds a gap. `text` ends with what the user can write to close it. */
+void report_gap(struct journal *journal, const char *text);
 
 /* What keeps a cluster from being whole. */
 struct remains {
@@ -61,8 +66,12 @@ bool survey_votes(const struct member_survey *survey, size_t member);
 void remains_add(struct remains *remains, const char *clause);
 /* Returns the members and started machines that do not serve, except those of `omitted`. */
 struct remains remains_of_absent(struct journal *journal, uint64_t omitted);
-/* Adds what is wrong with members that serve. */
-void remains_add_flaws(struct journal *journal, struct remains *remains);
+/* Returns the learners that serve, except those that the effect names. */
+uint64_t unnamed_learners(const struct journal *journal);
+/* Adds those learners. */
+void remains_add_learners(struct journal *journal, struct remains *remains);
+/* Adds the members that serve, but not at the URLs that they advertise. */
+void remains_add_wrong_urls(struct journal *journal, struct remains *remains);
 
 /* outcome.c: returns the last lines that the runbook has printed, or the error of its failed task;
  * NULL: none. */
@@ -88,7 +97,7 @@ uint64_t find_unused(struct journal *journal, size_t size, const char **words);
 /* True if a restore of the whole cluster has ended the outage between these times. */
 bool restore_ends_outage(const struct facts *facts, int64_t from_ns, int64_t to_ns);
 
-/* partial_changes.c: only warns. */
+/* partial_changes.c: adds flaws and notes. */
 void check_partial_changes(struct journal *journal);
 
 /* starts.c: adds to breach.why what was wrong with the settings or units that members were started

@@ -200,26 +200,55 @@ static uint64_t down_before(const struct journal *journal)
     return set & start->down & ~journal->survey.running;
 }
 
+/* An effect says itself which members there have to be. */
+static void check_membership(struct journal *journal)
+{
+    if (effect_of_run(journal).is_stated) {
+        return;
+    }
+    struct remains remains = {.words.mem = journal->mem};
+    remains_add_learners(journal, &remains);
+    if (remains.words.len > 0) {
+        report_flaw(journal, CAVEAT_MEMBERSHIP,
+                    text_printf(journal->mem,
+                                "the runbook reports success, but %s\n"
+                                "only if that is meant, state it with --effect %s",
+                                buf_cstr(&remains.words),
+                                text_for_members(journal, "learner", unnamed_learners(journal))));
+    }
+    if (failed_to_add(journal)) { /* the difference cannot show a refusal */
+        report_flaw(journal, CAVEAT_MEMBERSHIP,
+                    "the runbook reports success, but each `member add` was refused\n"
+                    "only if that is meant, state what it does with --effect");
+    }
+}
+
+static void check_urls(struct journal *journal)
+{
+    struct remains remains = {.words.mem = journal->mem};
+    remains_add_wrong_urls(journal, &remains);
+    if (remains.words.len > 0) {
+        report_flaw(journal, CAVEAT_WRONG_URL,
+                    text_printf(journal->mem, "the runbook reports success, but %s",
+                                buf_cstr(&remains.words)));
+    }
+}
+
 static void check_success(struct journal *journal)
 {
     const uint64_t down = down_before(journal);
     struct remains remains = remains_of_absent(journal, down);
     add_voter_count(journal, &remains);
-    const bool is_complete = remains.words.len == 0;
-    remains_add_flaws(journal, &remains);
-    if (!is_complete) {
+    if (remains.words.len > 0) {
+        remains_add_learners(journal, &remains);
+        remains_add_wrong_urls(journal, &remains);
         fail(journal, RULE_RUNBOOK_COMPLETE, "the runbook reports success, but ", &remains);
         check_reboots(journal); /* --known may accept the failure above */
         return;
     }
     rule_held(journal, RULE_RUNBOOK_COMPLETE);
-    if (failed_to_add(journal)) { /* the difference cannot show a refusal */
-        remains_add(&remains, "each `member add` was refused");
-    }
-    if (remains.words.len > 0) {
-        warn_of(journal, text_printf(journal->mem, "the runbook reports success, but %s",
-                                     buf_cstr(&remains.words)));
-    }
+    check_membership(journal);
+    check_urls(journal);
     if (down != 0) {
         rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_DOWN_BEFORE,
                          text_printf(journal->mem, "the runbook leaves %s down, as it found it",
@@ -233,7 +262,8 @@ static void warn_of_error(struct journal *journal, int exit_code)
 {
     const struct runbook_record *record = journal->runbook;
     struct remains remains = remains_of_absent(journal, 0);
-    remains_add_flaws(journal, &remains);
+    remains_add_learners(journal, &remains);
+    remains_add_wrong_urls(journal, &remains);
     add_voter_count(journal, &remains);
     if (remains.words.len == 0) {
         remains_add(&remains,
@@ -302,6 +332,13 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
             }
         }
     }
+    const bool has_declined = last->end == ATTEMPT_EXITED && last->exit_code != 0 &&
+                              journal->runbook->met_fault && accepts_writes(journal);
+    if (has_declined && journal->s->runbook_may_decline) {
+        rule_exempted_as(journal, RULE_RUNBOOK_CHANGES, EXEMPTION_DECLINED,
+                         "the runbook declined to begin, as a careful one may", 1);
+        return true;
+    }
     const char *what = "the runbook changed nothing";
     if (last->end == ATTEMPT_EXITED) {
         what = text_printf(journal->mem, "%s, and exited with code %d", what, last->exit_code);
@@ -310,6 +347,9 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
                            ? last_refusal(journal)
                            : "if its output shows no other cause: does it name the hosts that the "
                              "simulated cluster has?";
+    if (has_declined) {
+        hint = "if it may give up under this fault, write `runbook: {may-decline: true}`";
+    }
     rule_broken(journal, RULE_RUNBOOK_CHANGES,
                 (struct breach){.what = what, .details = hint, .tail = runbook_tail(journal)});
     return false;
@@ -319,8 +359,15 @@ void check_runbook_outcome(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct runbook_record *record = journal->runbook;
-    if (record->attempts.count == 0 || !journal->survey.is_taken) {
-        return; /* the run has no runbook, or was cut short */
+    if (record->attempts.count == 0) {
+        return; /* the run has no runbook */
+    }
+    if (!journal->survey.is_taken || record->trial.is_cut) {
+        report_gap(journal, "the run ended early, so the result of the runbook was not checked; "
+                            "use another seed, or an etcd without the failure that has ended it");
+    }
+    if (!journal->survey.is_taken) {
+        return;
     }
     const struct runbook_attempt *last = &record->attempts.items[record->attempts.count - 1];
     const bool has_ended = check_ends_in_time(journal, last);

@@ -1,8 +1,8 @@
-/* Warns of changes that have reached only some members, of settings that have reached none, and of
+/* Reports changes that have reached only some members, of settings that have reached none, and of
  * members that no longer suit the others or their clients. */
 #include "base/macros.h"
 #include "base/text.h"
-#include "impl.h"
+#include "effect.h"
 #include "journal/difference.h"
 #include "journal/member_sets.h"
 
@@ -54,6 +54,16 @@ static const char *fact_words(struct journal *journal, const struct state_change
     return change->name;
 }
 
+/* An effect decides itself what may differ between members. */
+static void report_uneven(struct journal *journal, const char *text)
+{
+    if (effect_of_run(journal).is_stated) {
+        warn_of(journal, text);
+    } else {
+        report_flaw(journal, CAVEAT_UNEVEN_MEMBERS, text);
+    }
+}
+
 static void warn_of_partial_changes(struct journal *journal, const struct cluster_states *states,
                                     const struct difference *difference)
 {
@@ -89,10 +99,10 @@ static void warn_of_partial_changes(struct journal *journal, const struct cluste
     }
     for (size_t i = 0; i < partials.count; i++) {
         struct partial_change *partial = &partials.items[i];
-        warn_of(journal,
-                text_printf(journal->mem, "a change has reached %s, but not %s: %s",
-                            names_of(journal, partial->changed), names_of(journal, partial->behind),
-                            buf_cstr(&partial->facts)));
+        report_uneven(journal,
+                      text_printf(journal->mem, "a change has reached %s, but not %s: %s",
+                                  names_of(journal, partial->changed),
+                                  names_of(journal, partial->behind), buf_cstr(&partial->facts)));
     }
 }
 
@@ -126,8 +136,9 @@ static void warn_of_ignored_settings(struct journal *journal, const struct clust
             }
         }
         if (members != 0 && setting->member == (size_t)__builtin_ctzll(members)) {
-            warn_of(journal, text_printf(journal->mem, "on %s, %s", names_of(journal, members),
-                                         setting->why));
+            report_flaw(
+                journal, CAVEAT_IGNORED_SETTING,
+                text_printf(journal->mem, "on %s, %s", names_of(journal, members), setting->why));
         }
     }
 }
@@ -136,10 +147,17 @@ static void warn_of_unlike_members(struct journal *journal, const struct cluster
 {
     const struct unlike_facts unlike = unlike_facts_of(journal, &states->before, &states->after);
     ARRAY_EACH (fact, unlike.facts) {
-        if (!fact->is_path) {
-            warn_of(journal,
-                    text_printf(journal->mem, "a new member differs from the others: %s is %s",
-                                fact->name, fact->values));
+        if (fact->is_path) {
+            continue;
+        }
+        const char *text =
+            text_printf(journal->mem, "a new member differs from the others: %s is %s", fact->name,
+                        fact->values);
+        /* Where the older members have only a default, the real ones may have the new value. */
+        if (fact->is_chosen) {
+            report_flaw(journal, CAVEAT_UNEVEN_MEMBERS, text);
+        } else {
+            warn_of(journal, text);
         }
     }
 }
@@ -163,9 +181,10 @@ static void warn_of_foreign_urls(struct journal *journal, const struct state_cha
             owners |= is_url_of(journal->mem, url, journal->members[i].spec) ? bit(i) : 0;
         }
         if (owners != 0 && (change->members & ~owners) != 0) {
-            warn_of(journal, text_printf(journal->mem, "%s of %s has %s, which is a URL of %s",
-                                         change->name, names_of(journal, change->members & ~owners),
-                                         url, names_of(journal, owners)));
+            report_flaw(journal, CAVEAT_WRONG_URL,
+                        text_printf(journal->mem, "%s of %s has %s, which is a URL of %s",
+                                    change->name, names_of(journal, change->members & ~owners), url,
+                                    names_of(journal, owners)));
         }
     }
 }
@@ -178,6 +197,7 @@ static void warn_of_addresses(struct journal *journal, const struct difference *
              strcmp(change->name, "initial-advertise-peer-urls") == 0)) {
             warn_of_foreign_urls(journal, change);
         }
+        /* The old names are those that the run has chosen. */
         if (change->lost_hosts != NULL) {
             warn_of(journal, text_printf(journal->mem,
                                          "a new certificate of %s lacks names of the old one: %s",
@@ -186,8 +206,18 @@ static void warn_of_addresses(struct journal *journal, const struct difference *
     }
 }
 
+static void report_unused_binaries(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (journal->runbook->unused_binaries[i] != NULL) {
+            report_flaw(journal, CAVEAT_IGNORED_SETTING, journal->runbook->unused_binaries[i]);
+        }
+    }
+}
+
 void check_partial_changes(struct journal *journal)
 {
+    report_unused_binaries(journal);
     const struct cluster_states *states = journal->runbook->states;
     if (states != NULL && states->before.is_taken && states->after.is_taken) {
         const struct difference difference =

@@ -115,9 +115,40 @@ static bool are_of_scenario(const struct journal *journal, uint64_t absent)
            (absent & pod_replicas_at(journal, INT64_MAX)) == 0;
 }
 
+/* True if the scenario can explain why the hook has failed. etcd refuses some requests for a while
+ * after a fault, so every earlier fault counts. */
+static bool was_hook_hindered(const struct facts *facts, const struct failed_hook *hook)
+{
+    const struct journal *journal = facts->journal;
+    const struct pod_event *deletion =
+        pod_event_before(journal, DELETIONS, hook->member, hook->time_ns);
+    bool is_hindered = !hook->was_ready || deletion == NULL ||
+                       pod_deletion_overlaps(facts, deletion, hook->time_ns);
+    for (size_t i = 0; i < journal->member_count; i++) {
+        is_hindered |= pod_was_hindered(facts, i, 0, hook->time_ns);
+    }
+    return is_hindered;
+}
+
+static void check_hooks(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    ARRAY_EACH (hook, journal->pods->failed_hooks) {
+        if (was_hook_hindered(facts, hook)) {
+            warn_of(journal, text_printf(journal->mem, "a %s has failed", hook->name));
+        } else {
+            journal_add_caveat(journal, CAVEAT_FAILED_HOOK,
+                               text_printf(journal->mem, "a %s has failed without any fault: it %s",
+                                           hook->name, hook->failure),
+                               1);
+        }
+    }
+}
+
 void check_pod_outcome(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
+    check_hooks(facts);
     if (journal->pods->have_all_served) {
         warn_of_probe_kills(journal);
         warn_of_unnoticed_loads(journal);
@@ -143,10 +174,14 @@ void check_pod_outcome(const struct facts *facts)
     } else {
         rule_held(journal, RULE_POD_COMPLETE);
     }
-    remains_add_flaws(journal, &remains);
+    struct remains wrong = {.words.mem = journal->mem};
+    remains_add_wrong_urls(journal, &wrong);
+    if (wrong.words.len > 0) {
+        journal_add_caveat(journal, CAVEAT_WRONG_URL,
+                           text_printf(journal->mem, "in the end, %s", buf_cstr(&wrong.words)), 1);
+    }
+    remains_add_learners(journal, &remains);
     if (remains.words.len > 0) {
-        journal_add_caveat(journal, CAVEAT_UNFINISHED,
-                           text_printf(journal->mem, "in the end, %s", buf_cstr(&remains.words)),
-                           1);
+        warn_of(journal, text_printf(journal->mem, "in the end, %s", buf_cstr(&remains.words)));
     }
 }

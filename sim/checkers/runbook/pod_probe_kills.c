@@ -79,7 +79,8 @@ void warn_of_probe_kills(struct journal *journal)
 void warn_of_unnoticed_loads(struct journal *journal)
 {
     if (!journal->pods->has_slowed_start || journal->pods->has_noticed_load ||
-        !pods_have_chart(&journal->options.apps.member) || journal_worst_failure(journal) != NULL ||
+        journal->pods->leaves_out_readiness || !pods_have_chart(&journal->options.apps.member) ||
+        journal_worst_failure(journal) != NULL ||
         __builtin_popcountll(pod_replicas_at(journal, INT64_MAX)) < PODS_FOR_RESTART) {
         return;
     }
@@ -87,7 +88,9 @@ void warn_of_unnoticed_loads(struct journal *journal)
         journal->mem,
         "the slow start has not tested readiness: no startup or readiness probe failed while etcd "
         "loaded, for %llds or until its container was killed; unless one of them waits for the "
-        "member to serve, a longer load takes the quorum away in a rolling update",
+        "member to serve, a longer load takes the quorum away in a rolling update; render the "
+        "chart "
+        "with a probe that begins sooner, or pass --leave-out Probe/readiness",
         (long long)(POD_LOAD_NS / SEC_NS));
-    journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
+    journal_add_caveat(journal, CAVEAT_CHART_UNTESTED, text, 1);
 }

@@ -1,6 +1,7 @@
 /* Says what is wrong with the cluster that a runbook or the pods have left. */
 #include "base/text.h"
 #include "effect.h"
+#include "journal/member_sets.h"
 #include "pod_history.h"
 
 #define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
@@ -85,36 +86,62 @@ struct remains remains_of_absent(struct journal *journal, uint64_t omitted)
     return remains;
 }
 
-/* Clients that follow the member list cannot reach such a member from another machine. */
+uint64_t unnamed_learners(const struct journal *journal)
+{
+    uint64_t learners = 0;
+    EACH_MEMBER (i, journal->survey.serving) {
+        learners |= survey_votes(&journal->survey, i) ? 0 : bit(i);
+    }
+    return learners & ~effect_of_run(journal).learners;
+}
+
+void remains_add_learners(struct journal *journal, struct remains *remains)
+{
+    EACH_MEMBER (i, unnamed_learners(journal)) {
+        remains_add(remains, text_printf(journal->mem, "%s is still a learner",
+                                         journal->members[i].spec->name));
+    }
+}
+
+/* Clients that follow the member list cannot reach such a member from another machine. A connection
+ * to the unspecified address goes to loopback, too. */
 static bool advertises_only_loopback(const struct member_view *m)
 {
     const char *urls = member_view_flag(m, NULL, "advertise-client-urls");
     for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
         const struct slice url = slice_cut(&rest, ',');
-        if (text_find(url, "//localhost:") < 0 && text_find(url, "//127.") < 0) {
+        if (text_find(url, "//localhost:") < 0 && text_find(url, "//127.") < 0 &&
+            text_find(url, "//[::1]:") < 0 && text_find(url, "//0.0.0.0:") < 0) {
             return false;
         }
     }
     return urls != NULL;
 }
 
-/* A member that the others cannot dial serves over its own
- * connections, but gets no snapshot. */
-void remains_add_flaws(struct journal *journal, struct remains *remains)
+/* The only member on a machine may be meant for the clients there, but a pod has no such clients.
+ * An effect that names the URLs states that they are meant. */
+static bool needs_remote_clients(const struct journal *journal)
 {
-    const uint64_t learners = effect_of_run(journal).learners;
-    for (size_t i = 0; i < journal->member_count; i++) {
+    const struct runbook_effect effect = effect_of_run(journal);
+    return (members_are_pods(&journal->options.apps.member) ||
+            journal->survey.config.voter_count > 1) &&
+           !effect_names_setting(&effect, "client-urls") &&
+           !effect_names_setting(&effect, "advertise-client-urls");
+}
+
+/* A member that the others cannot dial serves over its own connections, but gets no snapshot. */
+void remains_add_wrong_urls(struct journal *journal, struct remains *remains)
+{
+    const struct oracle_config *config = &journal->survey.config;
+    const bool has_peers = config->voter_count + config->learner_count > 1;
+    EACH_MEMBER (i, journal->survey.serving) {
         const struct member_view *m = &journal->members[i];
-        const bool serves = (journal->survey.serving & bit(i)) != 0;
-        if (serves && !survey_votes(&journal->survey, i) && (learners & bit(i)) == 0) {
-            remains_add(remains, text_printf(journal->mem, "%s is still a learner", m->spec->name));
-        }
-        if (serves && journal->survey.config.voter_count > 1 && advertises_only_loopback(m)) {
+        if (advertises_only_loopback(m) && needs_remote_clients(journal)) {
             remains_add(remains, text_printf(journal->mem,
                                              "%s advertises only a loopback address to clients",
                                              m->spec->name));
         }
-        if (serves && m->misaddressed) {
+        if (m->misaddressed && has_peers) {
             remains_add(remains, text_printf(journal->mem, "%s does not listen at its peer URL %s",
                                              m->spec->name, m->peer_urls));
         }

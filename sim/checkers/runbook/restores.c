@@ -388,10 +388,13 @@ void check_runbook_restore(const struct facts *facts)
     const bool is_as_before =
         whole->members != 0 && now >= (size_t)__builtin_popcountll(state_voters(whole));
     if (reports_success(journal) && now > 0 && voters_lacking(journal, epoch) > 0 &&
-        !is_as_before && !effect_of_run(journal).is_stated) {
-        warn_of(journal, text_printf(journal->mem, "the %s cluster has only %zu of %zu voters",
-                                     epoch->backup != NULL ? "restored" : "new", now,
-                                     now + voters_lacking(journal, epoch)));
+        !is_as_before && !effect_of_run(journal).is_stated && journal->s->runbook_voters == 0) {
+        report_flaw(journal, CAVEAT_MEMBERSHIP,
+                    text_printf(journal->mem,
+                                "the %s cluster has only %zu of %zu voters\n"
+                                "only if that is meant, state it with --effect voters=%zu",
+                                epoch->backup != NULL ? "restored" : "new", now,
+                                now + voters_lacking(journal, epoch), now));
     }
 }
 

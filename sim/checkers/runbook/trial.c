@@ -113,7 +113,7 @@ static void fail_reboot(struct journal *journal, const struct member_reboot *reb
         const char *advice;
     } kinds[] = {
         [REBOOT_RETURNED] =
-            {"not-loaded", "has other settings than after the runbook's start",
+            {"not-loaded", "has other settings than the runbook has left in force",
              "a change needs a restart, and that of a unit `systemctl daemon-reload` before it"},
         [REBOOT_NOT_ENABLED] = {"not-enabled", "stays down, because its unit is not enabled",
                                 "`systemctl enable` lets a unit start at boot"},
@@ -166,10 +166,10 @@ void check_reboots(struct journal *journal)
         const char *name = journal->members[reboot->member].spec->name;
         const bool has_returned = reboot->result == REBOOT_RETURNED;
         if (reboot->skipped_unit != NULL) {
-            warn_of(journal,
-                    text_printf(journal->mem,
-                                "the reboot of %s has left out %s, which Quorate cannot run", name,
-                                reboot->skipped_unit));
+            report_gap(journal, text_printf(journal->mem,
+                                            "the reboot has left out %s, which Quorate cannot run; "
+                                            "if it does not concern etcd, pass --other-units %s",
+                                            reboot->skipped_unit, reboot->skipped_unit));
         }
         if (reboot->result == REBOOT_NO_UNIT) {
             rule_exempted_as(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NO_UNIT,
@@ -179,7 +179,7 @@ void check_reboots(struct journal *journal)
                              1);
         } else if (has_returned && reboot->new_settings == NULL) {
             rule_held(journal, RULE_RUNBOOK_REBOOT);
-        } else if (has_returned && !reboot->had_stale_start &&
+        } else if (has_returned && effect_of_run(journal).is_stated && !reboot->had_stale_start &&
                    !was_started_after_its_changes(journal, reboot->member)) {
             rule_exempted_as(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NOT_RESTARTED,
                              text_printf(journal->mem, "only a reboot of %s has loaded %s", name,

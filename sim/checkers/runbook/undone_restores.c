@@ -1,7 +1,7 @@
 /* Finds the restores after which the cluster has its old data. Such a cluster is healthy, so an
  * outage would be all that the other checkers see. */
 #include "base/text.h"
-#include "impl.h"
+#include "effect.h"
 #include "journal/backups.h"
 
 #define NO_EFFECT "the restore has no effect: all members run on their old data"
@@ -91,6 +91,24 @@ static bool has_stopped_cluster(const struct journal *journal)
     return false;
 }
 
+/* Reports a restore that has had no effect on a minority of a cluster that still serves. */
+static void report_minority(struct journal *journal, const char *why, bool has_failed)
+{
+    const char *text = text_printf(journal->mem, "no member runs on restored data: %s", why);
+    const bool tests_backup =
+        effect_of_run(journal).backups.count > 0 || journal->s->runbook_backup;
+    if (has_failed && !journal->runbook->met_fault) {
+        report_flaw(journal, CAVEAT_FAILED_RESTORE, text);
+    } else if (has_failed || tests_backup) {
+        warn_of(journal, text);
+    } else {
+        report_gap(journal, text_printf(journal->mem,
+                                        "%s; if the runbook only tests a backup, state that with "
+                                        "--effect backup=PATH",
+                                        text));
+    }
+}
+
 /* Looks at the last restore on each machine. A restore is for the whole cluster, so it has failed
  * if it had no effect on a quorum, or if the runbook has stopped the cluster. On a minority of a
  * cluster that still serves, it may be the test of a cold backup, or an abandoned repair. */
@@ -100,6 +118,7 @@ static void check_restore_processes(struct journal *journal)
     struct breach breach = {.what = NO_EFFECT, .place = "unused"};
     struct cause last_start = {0};
     const char *last_why = NULL;
+    bool has_failed = false; /* the restore of last_why */
     uint64_t seen = 0;
     uint64_t in_vain = 0; /* the members on whose own machines that was so */
     bool has_seen_operator = false;
@@ -119,6 +138,7 @@ static void check_restore_processes(struct journal *journal)
             in_vain |= machine;
             breach.members |= bit(start.change->member);
             last_start = last_why != NULL ? last_start : start;
+            has_failed = last_why != NULL ? has_failed : restore->exit_code != 0;
             last_why = last_why != NULL ? last_why : why;
         }
     }
@@ -130,8 +150,7 @@ static void check_restore_processes(struct journal *journal)
         breach.details = failure_wrapped(journal, last_why);
         cause_blame(journal, RULE_RUNBOOK_RESTORE, last_start, breach);
     } else {
-        warn_of(journal,
-                text_printf(journal->mem, "no member runs on restored data: %s", last_why));
+        report_minority(journal, last_why, has_failed);
     }
 }
 

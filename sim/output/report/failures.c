@@ -8,8 +8,6 @@
 static const char sql[] =
     "SELECT example, runs, seeds, is_tonight, identifier, '; ' || nullif(status, 'open'), "
     "is_tolerated OR state = 'resolved', test, scenario, state, note FROM listed_failure "
-    /* The table of a runbook shows this as a warning: the script has declined to begin. */
-    "WHERE NOT (identifier = 'runbook/changes' AND is_tolerated IS 1) "
     "ORDER BY state = 'resolved', is_tonight IS 1 OR state <> '' DESC, is_tolerated IS 1, "
     "state = 'still-open', recency DESC, runs DESC, last_run DESC";
 

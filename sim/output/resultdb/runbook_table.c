@@ -23,13 +23,3 @@ int resultdb_call_table_write(struct resultdb *store, const char *path, uint64_t
 {
     return write_table(store, "calls-table", path, seed, text);
 }
-
-int resultdb_runbook_case_accept(struct resultdb *store, const char *scenario, uint64_t seed,
-                                 const char *fingerprint)
-{
-    return RESULTDB_EXECUTE(
-        store,
-        "UPDATE failure SET status = 'accepted' WHERE fingerprint = ? AND run = "
-        "(SELECT max(run) FROM run WHERE scenario = ? AND seed = ?)",
-        resultdb_text(fingerprint), resultdb_text(scenario), resultdb_int((int64_t)seed));
-}

@@ -36,7 +36,9 @@ static void take_record(struct database_visitor *visitor, const Mvccpb__KeyValue
         .key = slice_of(mem_strdup(r->mem, key, kv->key.len), kv->key.len),
         .order = r->records.count,
         .is_deletion = is_deletion,
-        .put = {.hash = put_hash(pb_slice(kv->key), pb_slice(kv->value)), .revision = revision}};
+        .put = {.hash = put_hash(pb_slice(kv->key), pb_slice(kv->value)),
+                .key_hash = put_key_hash(pb_slice(kv->key)),
+                .revision = revision}};
     *PUSH(r, r->records) = record;
 }
 

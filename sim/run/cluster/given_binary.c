@@ -72,7 +72,7 @@ bool given_binary_select(struct member *m, const struct member_launch *launch)
     m->scripted->installed = server;
     const char *version = member_server(m)->version;
     if (m->view->ever_started && etcd_minor(version) > etcd_minor(before) + 1) {
-        journal_add_caveat(journal, CAVEAT_UNFINISHED,
+        journal_add_caveat(journal, CAVEAT_SKIPPED_VERSION,
                            text_printf(journal->mem,
                                        "a member went from %s to %s; etcd supports only upgrades "
                                        "to the next minor version",

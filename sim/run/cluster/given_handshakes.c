@@ -295,7 +295,7 @@ static void note_doubts(const struct check *c, const struct member *m)
 {
     const struct parsed_end *end = &c->ends[m->index][END_CLIENT_PORT];
     const char *caveat = NULL;
-    enum caveat_kind kind = CAVEAT_UNTESTED;
+    enum caveat_kind kind = CAVEAT_STAND_IN;
     if (*flag_of(m, "client-crl-file") != '\0' ||
         *flag_of(m, "client-cert-allowed-hostname") != '\0') {
         refuse(c, m, "it has client-crl-file or client-cert-allowed-hostname",

@@ -6,6 +6,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "cluster/scripts.h"
+#include "journal/runbook.h"
 #include "target/target.h"
 #include "unit.h"
 
@@ -65,19 +66,19 @@ static void add_binary(struct host *host, const char *name, const char *real)
     files_add(host, own, INSTALLED_BINARY, real);
 }
 
-void files_note_binary(struct host *host, const struct member_launch *launch)
+void files_note_binary(struct host *host, size_t member, const struct member_launch *launch)
 {
     static const char *const usual[] = {"/usr/local/bin", "/usr/bin"};
+    const char **unused = &host->journal->runbook->unused_binaries[member];
+    *unused = NULL;
     for (size_t i = 0; i < COUNT(usual) && launch->other_binary == NULL; i++) {
         const char *path = text_printf(host->journal->mem, "%s/etcd", usual[i]);
-        if (strcmp(usual[i], bin_dir_of(host)) != 0 &&
+        if (strcmp(usual[i], bin_dir_of(host)) != 0 && strcmp(path, launch->path) != 0 &&
             machine_disk_inode(host->machine, path + 1) != 0) {
-            journal_add_caveat(host->journal, CAVEAT_UNFINISHED,
-                               text_printf(host->journal->mem,
-                                           "the runbook has written %s, but members ran the old "
-                                           "%s; if your unit runs the former, use --bin-dir %s",
-                                           path, launch->path, usual[i]),
-                               1);
+            *unused = text_printf(host->journal->mem,
+                                  "the runbook has written %s, but members ran the old %s; if your "
+                                  "unit runs the former, use --bin-dir %s",
+                                  path, launch->path, usual[i]);
         }
     }
 }

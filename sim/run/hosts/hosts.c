@@ -53,7 +53,7 @@ static bool may_start(struct member *m, const struct member_launch *launch, void
         m->view->kept_down = true;
         return false;
     }
-    files_note_binary(host, launch);
+    files_note_binary(host, m->index, launch);
     host->hosts->has_run_other_etcd |= launch->other_binary != NULL;
     host->member_unit = u;
     host->has_paused_member = false;

@@ -161,9 +161,9 @@ struct installed_file *files_add(struct host *host, const char *path, enum insta
 /* Installs a program under this name in each directory in which scripts may look for it. */
 void files_add_program(struct host *host, const char *name, enum installed_kind kind,
                        const char *real);
-/* Warns if the package's etcd starts although the runbook has installed one in another place. */
+/* Records whether the package's etcd starts although the runbook has installed one elsewhere. */
 struct member_launch;
-void files_note_binary(struct host *host, const struct member_launch *launch);
+void files_note_binary(struct host *host, size_t member, const struct member_launch *launch);
 /* Returns bash, or sh on a machine without it. */
 const char *files_login_shell(struct agent *agent);
 

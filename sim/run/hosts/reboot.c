@@ -102,7 +102,9 @@ struct booted_units reboot_start_units(struct host *host)
             continue;
         }
         if (u->file.unsupported != NULL && u != of_member) {
-            booted.skipped = u->name;
+            const struct text_list others = host->hosts->spec.other_units;
+            const bool is_declared = text_is_among(u->name, others.items, others.count);
+            booted.skipped = is_declared ? booted.skipped : u->name;
             continue;
         }
         unit_add_job(u, JOB_START, false, NULL);

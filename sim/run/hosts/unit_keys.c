@@ -199,6 +199,6 @@ void unit_report_problems(const struct unit *u, const struct systemd_problems *p
             journal->mem, "%s:%zu: %s: %s", problem->place.path, problem->place.line,
             problem->kind == SYSTEMD_FATAL ? "systemd rejects this file" : "systemd ignores this",
             problem->reason);
-        journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
+        journal_add_caveat(journal, CAVEAT_IGNORED_SETTING, text, 1);
     }
 }

@@ -83,10 +83,12 @@ void waits_note_leftover(const struct runbook *r)
     for (size_t i = r->programs.count; i-- > 0;) {
         const struct process *p = r->programs.items[i];
         if (!p->has_ended && p->login != NULL && p->task->state == TASK_RUNNING) {
-            const char *text = text_printf(
-                t->journal->mem, "`%s` still runs on %s, and what it does later is not tested",
-                p->text, t->members[p->login->member].spec->name);
-            journal_add_caveat(t->journal, CAVEAT_UNTESTED, text, 1);
+            const char *text =
+                text_printf(t->journal->mem,
+                            "`%s` still runs on %s, and what it does later is not tested; "
+                            "let the runbook wait for it, or run it as a unit",
+                            p->text, t->members[p->login->member].spec->name);
+            journal_add_caveat(t->journal, CAVEAT_RUNBOOK_UNTESTED, text, 1);
             return;
         }
     }

@@ -5,7 +5,7 @@
 #include "fault/installed_files.h"
 #include "journal/runbook.h"
 #include "phases/phases.h"
-#include "scenario/etcd_settings.h"
+#include "unknown_variables.h"
 
 #define LOOK_AGAIN_NS  (250 * MS_NS)
 #define LOG_OF_REMOVAL "permanently removed"
@@ -62,64 +62,6 @@ const char *survey_hindrance(const struct member *m)
                ? "it logs a cluster ID mismatch"
                : "it logs a cluster ID mismatch; a member joins with an empty data directory and "
                  "initial-cluster-state=existing";
-}
-
-/* etcd also logs a variable of its own as unknown if that is empty. */
-static bool is_emptied_setting(struct mem *mem, const char *name, struct slice rest_of_line)
-{
-    const bool is_empty = rest_of_line.len == 0 || slice_starts_with(rest_of_line, "\"");
-    return is_empty && etcd_setting_find(flag_of_variable(mem, name)) != NULL;
-}
-
-/* Appends the names that the member logs as unknown and the list lacks. Returns true if it logs
- * any. */
-static bool add_unknown_variables(struct journal *journal, const struct member *m,
-                                  struct text_list *names)
-{
-    bool has_any = false;
-    for (struct slice rest = task_output(m->node, ENV_STDERR); rest.len > 0;) {
-        const struct slice line = slice_cut(&rest, '\n');
-        const ptrdiff_t at = text_find(line, "ETCD_");
-        if (at < 0 || text_find(line, "unrecognized environment variable") < 0) {
-            continue;
-        }
-        struct slice assignment = slice_from(line, (size_t)at);
-        const char *name = journal_value(journal, slice_cut(&assignment, '='));
-        if (is_emptied_setting(journal->mem, name, assignment)) {
-            continue;
-        }
-        size_t known = 0;
-        while (known < names->count && strcmp(names->items[known], name) != 0) {
-            known++;
-        }
-        if (known == names->count) {
-            text_list_add(names, name, journal->mem);
-        }
-        has_any = true;
-    }
-    return has_any;
-}
-
-/* etcd only logs a misspelt setting. Scripts also export many ETCD_ variables of their own. */
-static void warn_of_unknown_variables(const struct timeline *t)
-{
-    struct text_list names = {0};
-    struct buf text = {.mem = t->journal->mem};
-    size_t members = 0;
-    for (const struct member *m = t->members; m < t->members + t->member_count; m++) {
-        if (m->view->running && add_unknown_variables(t->journal, m, &names)) {
-            buf_printf(&text, "%s%s", text_comma(members++), m->spec->name);
-        }
-    }
-    if (members == 0) {
-        return;
-    }
-    buf_printf(&text, " %s the unknown variable%s", members > 1 ? "ignore" : "ignores",
-               names.count > 1 ? "s" : "");
-    for (size_t i = 0; i < names.count; i++) {
-        buf_printf(&text, "%s %s", i > 0 ? "," : "", names.items[i]);
-    }
-    journal_add_caveat(t->journal, CAVEAT_UNFINISHED, buf_cstr(&text), 1);
 }
 
 /* True if a line of the member's log has "permission denied" for a path in this directory. */
@@ -191,7 +133,7 @@ static void read_logs(const struct timeline *t)
             note_denied_data(t->journal, &t->members[i]);
         }
     }
-    warn_of_unknown_variables(t);
+    report_unknown_variables(t);
 }
 
 void phase_survey_members(const struct phase_host *host)

@@ -22,7 +22,7 @@ static bool leads_to(const struct pod *pod, const struct url *url)
     return false;
 }
 
-/* The check of the end state warns of loopback addresses. */
+/* The check of the end state reports loopback addresses. */
 static bool has_usable_url(const struct pods *pods, const char *urls)
 {
     bool is_usable = false;
@@ -57,6 +57,6 @@ void pods_check_client_urls(const struct pods *pods)
         }
     }
     if (text.len > 0) {
-        journal_add_caveat(journal, CAVEAT_UNFINISHED, buf_cstr(&text), 1);
+        journal_add_caveat(journal, CAVEAT_WRONG_URL, buf_cstr(&text), 1);
     }
 }

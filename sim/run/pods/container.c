@@ -58,7 +58,7 @@ static void prepare_of_chart(struct pod *pod, const struct manifest_container *c
     volumes_prepare(pod, container);
     if (image != NULL && !files->setup->has_true_owners && files->first_user != 0 &&
         !container->has_read_only_root) {
-        journal_add_caveat(journal, CAVEAT_UNTESTED,
+        journal_add_caveat(journal, CAVEAT_STAND_IN,
                            text_printf(journal->mem,
                                        "the container %s could write every file of its image; "
                                        "unpack %s as root to keep the owners",
@@ -80,7 +80,7 @@ void container_prepare(struct pod *pod, const struct manifest_container *contain
     } else if (commands->volumes.count > 0) {
         machine_disk_keep_only(pod->m->host, commands->volumes.items, commands->volumes.count);
     } else if (!is_first) {
-        journal_add_caveat(pod->t->journal, CAVEAT_UNTESTED,
+        journal_add_caveat(pod->t->journal, CAVEAT_STAND_IN,
                            "a pod kept its whole disk at a restart; with --volume DIR it loses all "
                            "other files, as in Kubernetes",
                            1);

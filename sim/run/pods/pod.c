@@ -334,11 +334,16 @@ static void on_grace_over(struct engine_event *event)
 static void on_pre_stop_done(struct pod_handler *handler, const char *failure)
 {
     struct pod *pod = handler->command.pod;
+    struct journal *journal = pod->t->journal;
     const char *name = pod->t->pods->chart != NULL ? "preStop hook" : "--pre-stop command";
     if (failure != NULL) {
-        pod_tell(pod, text_printf(pod->t->journal->mem, "its %s %s", name, failure));
-        journal_add_caveat(pod->t->journal, CAVEAT_UNFINISHED,
-                           text_printf(pod->t->journal->mem, "a %s has failed", name), 1);
+        pod_tell(pod, text_printf(journal->mem, "its %s %s", name, failure));
+        *PUSH(journal, journal->pods->failed_hooks) =
+            (struct failed_hook){.member = pod->m->index,
+                                 .time_ns = journal_now(journal),
+                                 .was_ready = pod->state == POD_STOPS && pod->was_ready,
+                                 .name = name,
+                                 .failure = text_copy(journal->mem, failure)};
     }
     send_sigterm(pod);
 }

@@ -1,4 +1,5 @@
 /* The pods of a run, and the manifest that they are made from. */
+#include "base/each.h"
 #include "impl.h"
 #include "manifest/chart.h"
 #include "pods/container.h"
@@ -68,6 +69,10 @@ static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
         return false;
     }
     pods->manifest = rendered.manifest;
+    pods->t->journal->pods->leaves_out_readiness = pods->manifest->leaves_out_readiness;
+    ARRAY_EACH (gap, pods->manifest->gaps) {
+        journal_add_caveat_at(pods->t->journal, CAVEAT_CHART_UNTESTED, 0, *gap);
+    }
     pods_meet(pods, is_upgrade ? MANIFEST_ON_UPGRADE : MANIFEST_ON_INSTALL);
     if (pods_delay_ns(pods) >= DELAY_MAX_NS) {
         pods_omit(pods, "delay",

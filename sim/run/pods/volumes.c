@@ -72,10 +72,13 @@ static uint32_t claim_permissions(struct pod *pod)
     if (has_root || manifest->fs_group != MANIFEST_NO_ID) {
         return 0755;
     }
-    journal_add_caveat(pod->t->journal, CAVEAT_UNTESTED,
-                       "the claims were writable for everybody; where they belong to root, these "
-                       "pods need an fsGroup",
-                       1);
+    if (!manifest->has_open_claims) {
+        journal_add_caveat(pod->t->journal, CAVEAT_CHART_UNTESTED,
+                           "the claims were writable for everybody, but where they belong to root "
+                           "these pods cannot write; set an fsGroup, or pass --leave-out "
+                           "Field/fsGroup if your storage class needs none",
+                           1);
+    }
     return ACCESSPERMS;
 }
 
@@ -144,7 +147,8 @@ static void lose_data(struct pod *pod)
         volume != NULL ? places[volume->kind] : "in no volume, and goes with its container");
     journal_add_member_row(journal, ROW_PLAIN, ROW_SAYS_OTHER, pod->m->index,
                            text_printf(journal->mem, "loses its data: %s", cause));
-    journal_add_caveat(journal, CAVEAT_UNFINISHED,
+    /* With an emptyDir, the chart states that its members may lose their data. */
+    journal_add_caveat(journal, volume != NULL ? CAVEAT_UNFINISHED : CAVEAT_NO_VOLUME,
                        text_printf(journal->mem, "a pod has lost its data: %s", cause), 1);
 }
 

@@ -133,7 +133,22 @@ static void mention(struct run *run, const struct lack *lack)
 {
     struct buf text = {.mem = run->mem};
     lack_describe(lack, &text);
-    journal_add_caveat(run->journal, CAVEAT_UNTESTED, buf_cstr(&text), 1);
+    journal_add_caveat(run->journal, CAVEAT_STAND_IN, buf_cstr(&text), 1);
+}
+
+/* A script that goes on after `command not found` has a line that was not carried out. */
+static void report_missing_commands(struct run *run)
+{
+    struct journal *journal = run->journal;
+    ARRAY_EACH (met, run->platform->refusals.lacks->met) {
+        if (met->lack.kind == LACK_COMMAND && !rule_has_failed(journal, RULE_SIMULATOR_LACKS)) {
+            struct buf text = {.mem = run->mem};
+            lack_describe(&met->lack, &text);
+            buf_add_str(&text, "; the script went on without it (if it is optional, test for it "
+                               "with `command -v`)");
+            journal_add_caveat(journal, CAVEAT_RUNBOOK_UNTESTED, buf_cstr(&text), 1);
+        }
+    }
 }
 
 static void mention_lacks(struct run *run, const struct failure *f)
@@ -204,8 +219,8 @@ static bool shows_member(const struct lack *lack)
     return lack->kind == LACK_OF_MEMBER;
 }
 
-/* A guard that gets an error in place of the member's state lets the runbook go on. Other lacks,
- * such as that of a command for notifications, are only named. So is a tool whose error the script
+/* A guard that gets an error in place of the member's state lets the runbook go on. Other files
+ * and features that the machine lacks are only named. So is a tool whose error the script
  * discards, because it may have looked for that tool and used another. */
 static void check_guards(struct run *run)
 {
@@ -224,7 +239,9 @@ static void check_guards(struct run *run)
         return;
     }
     ARRAY_EACH (met, lacks->met) {
-        mention(run, &met->lack);
+        if (met->lack.kind != LACK_COMMAND) {
+            mention(run, &met->lack);
+        }
     }
     ARRAY_EACH (asked, lacks->asked) {
         if (shows_member(*asked)) {
@@ -328,5 +345,8 @@ void lacks_check(struct run *run)
         if (run->s->hosts.is_unconfigured && run->journal->member_count == 1) {
             check_local_member(run);
         }
+    }
+    if (run->s->runbook || members_are_pods(&run->journal->options.apps.member)) {
+        report_missing_commands(run);
     }
 }

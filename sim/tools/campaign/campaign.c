@@ -368,7 +368,11 @@ int campaign_go(struct campaign *c, struct buf *why)
         return ERR_INVALID;
     }
     ASSERT(c->parts.count > 0 && c->begun == 0);
-    chart_warn_of_unused_options(c->options.apps.member.chart);
+    if (chart_has_unused_upgrade_from(c->options.apps.member.chart)) {
+        campaign_add_gap(c, c->parts.items[0].s,
+                         "--upgrade-from has no effect, because no case has the step `upgrade`; "
+                         "remove it, or run the campaign chart-basics");
+    }
     order_make_round(c);
     shard_identify(c);
     for (size_t i = 0; i < c->parts.count; i++) {

@@ -4,7 +4,8 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/holdings.h"
-#include "journal/runbook_warnings.h"
+#include "journal/journal.h"
+#include "rules/table.h"
 
 #define WARNINGS_MAX 8
 
@@ -52,10 +53,10 @@ static int kind_of_line(const struct journal *journal, const struct caveat *cave
     if (caveat->kind == CAVEAT_APPLICATION) {
         return caveat->exemption == EXEMPTION_NEVER_LOST ? LINE_NEVER_LOST : LINE_WARNING;
     }
-    if (is_pod_warning(journal, caveat)) {
-        return LINE_POD_WARNING;
+    if (caveat->kind == CAVEAT_UNFINISHED) {
+        return journal->s->runbook ? LINE_RUNBOOK_WARNING : LINE_POD_WARNING;
     }
-    return is_runbook_warning(journal, caveat) ? LINE_RUNBOOK_WARNING : 0;
+    return 0;
 }
 
 void holdings_pack(const struct journal *journal, struct buf *out)

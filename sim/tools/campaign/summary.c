@@ -312,7 +312,7 @@ static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
     tell_app_calls(c, 2, "calls      ", out);
     for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
         /* holdings_tell has the texts of those two */
-        if (c->caveats[kind] > 0 && kind != CAVEAT_APPLICATION && kind != CAVEAT_PROBE_KILL) {
+        if (c->caveats[kind] > 0 && kind != CAVEAT_APPLICATION && kind != CAVEAT_UNFINISHED) {
             tell_caveat(c, kind, out);
         }
     }

@@ -249,6 +249,8 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
     base.runbook_effect = runbook_effect_texts(s, table->options.apps);
     base.runbook_voters = s->runbook_voters != 0 ? s->runbook_voters : table->voters;
     base.runbook_backup |= table->is_backup;
+    /* The case without faults has shown that the script reaches the cluster. */
+    base.runbook_may_decline |= table_fault_cases(table) > 0 && table->rows.count > 0;
     ARRAY_EACH (c, table->cases) {
         if (c->column != FAULT_COLUMNS) {
             write_steps(c, &steps);

@@ -49,7 +49,6 @@ struct table_case {
     const char *error;     /* of that attempt, if it has failed; "": none was found */
     const char *down; /* a line for each member that does not run at the end, with the reason */
     ARRAY(size_t) remarks; /* indexes in runbook_table.remarks */
-    bool has_declined;     /* to begin, which fails the run but not the cell */
     int exit_code;         /* of the last attempt; -1: it has not exited */
     int64_t outage_ns;     /* the longest one of writes, or NOT_MEASURED */
     bool stays_down;       /* the cluster took no writes at the end of the timeline */
@@ -66,9 +65,8 @@ struct table_bug {
     bool counts;      /* false: --known or `known-stalls: warn` accepts it in all of them */
 };
 
-/* See journal/runbook_warnings.h. */
 enum remark_kind {
-    REMARK_WARNING,
+    REMARK_WARNING,      /* a finding about the script */
     REMARK_RESTORE_COST, /* texts and pages have it in the difference */
     REMARK_CAVEAT,
     REMARK_KINDS

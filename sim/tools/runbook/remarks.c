@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "impl.h"
-#include "journal/runbook_warnings.h"
 #include "output/output.h"
 
 static void describe(const char *text, struct buf *out)
@@ -18,19 +17,20 @@ static void describe(const char *text, struct buf *out)
 void remarks_describe(const struct journal *journal, struct buf *out)
 {
     ARRAY_EACH (caveat, journal->caveats) {
-        if (is_runbook_warning(journal, caveat)) {
+        if (caveat_is_finding(caveat->kind)) {
             describe(caveat->text, out);
         }
     }
     buf_add_u8(out, '\0');
     ARRAY_EACH (caveat, journal->caveats) {
-        if (is_restore_cost(journal, caveat)) {
+        if (difference_has_caveat(journal, caveat)) {
             describe(caveat->text, out);
         }
     }
     buf_add_u8(out, '\0');
     ARRAY_EACH (caveat, journal->caveats) {
-        if (!is_about_runbook(journal, caveat) && !caveat->is_routine &&
+        if (caveat_class(caveat->kind) == CLASS_NOTE && !caveat_is_finding(caveat->kind) &&
+            !difference_has_caveat(journal, caveat) && !caveat->is_routine &&
             !caveat_is_not_done(caveat->kind)) {
             describe(caveat->text, out);
         }
@@ -122,14 +122,36 @@ static bool has_remark(const struct table_case *c, size_t remark)
     return false;
 }
 
+/* True if the text has the words of `part` in a row, however its lines are broken. */
+static bool has_words(const char *text, const char *part)
+{
+    for (struct slice from = slice_str(text); from.len > 0; (void)text_word(&from)) {
+        struct slice rest = from;
+        struct slice wanted = slice_str(part);
+        bool is_equal = true;
+        while (is_equal && wanted.len > 0) {
+            is_equal = slice_eq(text_word(&rest), text_word(&wanted));
+        }
+        if (is_equal) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A flaw is the reason of its case's failure, unless the case has a worse one. */
+static bool is_in_result(const struct table_case *c, const struct table_remark *remark)
+{
+    return remark->kind == REMARK_WARNING &&
+           (c->rating == RATING_WARNING || has_words(c->text, remark->text));
+}
+
 const char *table_remark_cases(const struct runbook_table *table, size_t remark)
 {
     struct buf names = {.mem = table->mem};
     size_t count = 0;
     ARRAY_EACH (c, table->cases) {
-        const bool is_shown =
-            c->rating == RATING_WARNING && table->remarks.items[remark].kind == REMARK_WARNING;
-        if (has_remark(c, remark) && !is_shown) {
+        if (has_remark(c, remark) && !is_in_result(c, &table->remarks.items[remark])) {
             buf_printf(&names, "%s%s", text_comma(count++), c->name);
         }
     }

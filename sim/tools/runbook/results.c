@@ -6,6 +6,7 @@
 #include "journal/known.h"
 #include "journal/runbook.h"
 #include "journal/servers.h"
+#include "journal/warning_verdict.h"
 #include "rules/table.h"
 #include "runner/moments.h"
 
@@ -14,8 +15,8 @@ const char *const rating_names[RATINGS] = {
     [RATING_NOT_RUN] = "not run", [RATING_UNDECIDED] = "undecided", [RATING_FAILED] = "failed"};
 
 /* The exit code plus 1; whether the run has lasted until its result could be checked; and then the
- * command at fault, the versions and the difference, each with its NUL, the explanation and the
- * remarks. */
+ * command at fault, the versions, the difference and the gaps, each with its NUL, the explanation
+ * and the remarks. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
     const struct runbook_record *record = run_journal(run)->runbook;
@@ -38,6 +39,8 @@ void table_describe_run(const struct run *run, struct buf *out)
     }
     buf_add_u8(out, '\0');
     difference_pack(run_journal(run), out);
+    buf_add_u8(out, '\0');
+    gaps_pack(run_journal(run), out);
     buf_add_u8(out, '\0');
     explanation_write(run_journal(run), out);
     remarks_describe(run_journal(run), out);
@@ -104,15 +107,6 @@ static void add_bug_failure(struct runbook_table *table, struct table_case *c,
     add_bug(table, c, slice_str(match->bug->name), buf_slice(&text))->counts |= counts;
 }
 
-/* True if the runbook has given up under a crash before its first change, as a careful one may. The
- * run alone cannot tell that from a runbook that never reaches the cluster. The table can, because
- * the run without faults has changed something. */
-static bool has_declined(const struct table_case *c, const struct run_failure *failure)
-{
-    return failure->rule == rule_at(RULE_RUNBOOK_CHANGES) && c->column == COLUMN_CRASH &&
-           c->exit_code > 0 && !c->stays_down;
-}
-
 /* Sets the known bugs of etcd aside. Of the other failures, the case gets the worst one that
  * --known does not accept, or else the first. */
 static void take_failures(struct runbook_table *table, struct table_case *c,
@@ -123,14 +117,6 @@ static void take_failures(struct runbook_table *table, struct table_case *c,
     const size_t count = sum->rule != NULL ? 1 + sum->further_count + sum->secondary_count : 0;
     for (size_t i = 0; i < count; i++) {
         const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
-        if (has_declined(c, failure)) {
-            c->has_declined = true;
-            case_add_remark(table, c,
-                            slice_str("the runbook declined to begin, as a careful one may (a "
-                                      "replay tests no change, and says undecided)"),
-                            REMARK_WARNING);
-            continue;
-        }
         const bool counts = !known_has(table->options.known, run->s, failure);
         const enum verdict own = i == 0 ? sum->verdict : failure->rule->verdict;
         const enum verdict verdict = counts ? own : VERDICT_PASS;
@@ -146,6 +132,22 @@ static void take_failures(struct runbook_table *table, struct table_case *c,
         (void)add_bug(table, c, slice_cut(&rest, ','),
                       slice_str("a known stall, which `known-stalls: warn` accepts"));
     }
+}
+
+/* A case has only one run, so each gap of that run makes it undecided. */
+static void take_gaps(struct runbook_table *table, struct table_case *c, struct slice packed)
+{
+    struct gap_sums sums = {0};
+    gap_sums_add(&sums, packed, c->verdict != VERDICT_PASS, table->mem);
+    if (gap_sums_verdict(&sums) != VERDICT_PASS) {
+        struct buf lines = {.mem = table->mem};
+        gap_sums_write(&sums, &lines);
+        c->verdict = c->own_verdict = gap_sums_verdict(&sums);
+        c->fingerprint = rule_at(RULE_NO_GAP)->id;
+        c->text = buf_cstr(&lines);
+        c->tail = "";
+    }
+    gap_sums_fini(&sums, table->mem);
 }
 
 static enum case_rating rating_of(const struct table_case *c)
@@ -170,6 +172,7 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     c->versions = text_copy_slice(table->mem, slice_cut(&rest, '\0'));
     c->difference =
         difference_unpack(slice_str(text_copy_slice(table->mem, slice_cut(&rest, '\0'))));
+    const struct slice gaps = slice_cut(&rest, '\0');
     case_take_explanation(table, c, &rest);
     case_take_remarks(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
@@ -180,9 +183,10 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     c->stays_down =
         run->outcome->recovery != RECOVERY_SERVES && run->outcome->recovery != RECOVERY_UNKNOWN;
     take_failures(table, c, run);
+    take_gaps(table, c, gaps);
+    /* A known bug of etcd has ended the run, and is its verdict. */
     if (!is_checked && c->own_verdict == VERDICT_PASS) {
         c->own_verdict = VERDICT_UNDECIDED;
-        c->verdict = MAX(c->verdict, c->own_verdict);
         c->text = "the run ended early, so the result of the runbook was not checked";
     }
     if (*c->text == '\0') {
@@ -222,12 +226,6 @@ void table_add_run(struct runbook_table *table, const struct campaign_run *run)
         case_take_result(table, c, run);
         c->is_forked = run->is_forked;
     }
-}
-
-const char *table_accepted_fingerprint(const struct runbook_table *table, const struct scenario *s)
-{
-    const struct table_case *c = case_of(table, s);
-    return c != NULL && c->has_declined ? rule_at(RULE_RUNBOOK_CHANGES)->id : NULL;
 }
 
 uint64_t table_failing(const struct runbook_table *table, size_t *kinds)

@@ -228,7 +228,7 @@ static void on_counted(struct campaign_sink *sink, const struct campaign_run *ru
     table_add_run(container_of(sink, struct runbook_command, sink)->table, run);
 }
 
-/* A run that fails on its own can be a mere warning in the table. */
+/* Counts the failures of the runbook, without the known bugs of etcd. */
 static void on_progress(struct campaign_sink *sink, const struct campaign_progress *progress)
 {
     const struct runbook_command *c = container_of(sink, struct runbook_command, sink);
@@ -238,7 +238,7 @@ static void on_progress(struct campaign_sink *sink, const struct campaign_progre
 }
 
 /* Returns false after a message. */
-static bool store_table(const struct runbook_command *c, const struct campaign *campaign)
+static bool store_table(const struct runbook_command *c)
 {
     struct buf text = {.mem = c->mem};
     struct buf why = {.mem = c->mem};
@@ -247,13 +247,6 @@ static bool store_table(const struct runbook_command *c, const struct campaign *
     int err = resultdb_open(c->line.options.db, c->mem, &store, &why);
     if (err == 0) {
         err = resultdb_runbook_table_write(store, c->cases.path, c->cases.seed, buf_slice(&text));
-        const struct scenario *s;
-        for (size_t i = 0; err == 0 && (s = campaign_scenario(campaign, i)) != NULL; i++) {
-            const char *fingerprint = table_accepted_fingerprint(c->table, s);
-            if (fingerprint != NULL) {
-                err = resultdb_runbook_case_accept(store, s->name, c->cases.seed, fingerprint);
-            }
-        }
         buf_add_str(&why, resultdb_error(store));
         resultdb_close(store);
     }
@@ -289,7 +282,7 @@ static void run_cases(struct runbook_command *c)
     if (c->is_interrupted) {
         campaign_tell_stopped_commands(campaign, &c->stopped);
     }
-    c->is_stored = options->db == NULL || (store_table(c, campaign) && err != ERR_IO);
+    c->is_stored = options->db == NULL || (store_table(c) && err != ERR_IO);
     campaign_free(campaign);
 }
 

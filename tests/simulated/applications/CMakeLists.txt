@@ -17,6 +17,7 @@ quorate_python_tests(hosts.py integration SLOW Ansible TlsSettings Units)
 quorate_python_tests(runbook_ends.py integration)
 quorate_python_tests(runbook_states.py integration SLOW Releases)
 quorate_python_tests(runbook_differences.py integration)
+quorate_python_tests(runbook_flaws.py integration)
 quorate_python_tests(runbook_effects.py integration EXTENDED Causes Certificates Data LineToPaste Members NewMembers)
 quorate_python_tests(runbook_starts.py integration EXTENDED AcceptedFailures FurtherBootstraps FurtherListeners
                      FurtherTrials Repairs)

@@ -106,7 +106,9 @@ class FurtherUndoneRestores(Case):
         self.fails(offline % "2 3", "runbook/restore/unused", "/var/lib/etcd/new")
         self.fails(f"i=3; save 3; stop 2 3; {restore}; start 2 3", "runbook/restore/unused", "/var/lib/etcd/new", ACCEPT_LOSSES)
         self.passes(f"for i in 2 3; do save $i; {restore}; stop $i; ssh n$i systemctl start etcd; done")
-        cold_test = self.json_table(FUNCTIONS + offline % "3", "--faults=none")["cases"][0]
+        self.assertIn("--effect backup=PATH", self.json_table(FUNCTIONS + offline % "3", "--faults=none",
+                                                              code=UNDECIDED)["cases"][0]["reason"])
+        cold_test = self.json_table(FUNCTIONS + offline % "3", "--faults=none", "--effect=backup=true")["cases"][0]
         self.assertIn("/var/lib/etcd/new", cold_test["warning"])
 
     def test_accepting_an_undone_restore_does_not_accept_the_unsafe_results(self):

@@ -73,9 +73,9 @@ class Certificates(Case):
 class WrongCertificates(Case):
     COPY = "scp cert.pem key.pem n2:/etc/tls/"
 
-    def test_a_partial_renewal_is_mentioned(self):
+    def test_a_partial_renewal_is_a_flaw(self):
         self.assertIn("a change has reached n2, but not n1, n3: client certificate, peer certificate",
-                      runbook(self, f"issue /etc/tls {ALL}; {self.COPY}", "--tls"))
+                      runbook(self, f"issue /etc/tls {ALL}; {self.COPY}", "--tls", code=UNMET))
 
     def test_a_file_that_a_reboot_removes_is_blamed_on_the_script(self):
         script = "ssh n1 'cp /etc/tls/ca.pem /tmp; sed -i s,/etc/tls/ca,/tmp/ca, /etc/default/etcd; systemctl restart etcd'"

@@ -128,10 +128,10 @@ class Keys(Case):
             """)
 
     def test_an_enabled_target_starts_etcd_at_boot(self):
-        script = r"""no-such-command; ssh n1 'systemctl disable etcd; systemctl restart etcd; cd /etc/systemd/system
+        script = r"""ssh n1 'systemctl disable etcd; systemctl restart etcd; cd /etc/systemd/system
             printf "[Unit]\nWants=etcd.service db.target\n" >db.target; %s'"""
         check(self, script % "ln -s ../db.target multi-user.target.wants/", *OUTAGE)
-        said = run(self, script % "", *OUTAGE, code=UNMET)
+        said = run(self, "no-such-command; " + script % "", *OUTAGE, code=UNMET)
         self.assertIn("runbook/reboot/not-enabled", said)
         self.assertIn("no-such-command is not installed", said)
 
@@ -146,7 +146,7 @@ class Keys(Case):
             unit a 'Environment=A=1 D=4\nEnvironmentFile=/etc/a.env\nUnsetEnvironment=D\nExecStartPre=:sh -c "echo ${A}$B$C$D$E."
                 [Install]\nEnvironment=E=5'
             is 0 '12.' ssh n2 'systemctl start a; journalctl -t sh -o cat'
-            """)
+            """, code=UNMET)
         for text in "/etc/systemd/system/a.service:8: systemd ignores this: Environment belongs", "/etc/a.env:2: systemd":
             self.assertIn(text, " ".join(said.split()))
 

@@ -61,6 +61,7 @@ class Logins(Case):
             is 0 "$(seq 200000 | cksum)" sh -c 'seq 200000 | ssh n1 cat | cksum'
             is 0 '' sh -c 'seq 200000 | ssh n1 true'
             is 0 '' ssh n1 'echo x >/etc/mine; nohup sleep 99 >/dev/null 2>&1 &'
+            is 0 '' ssh n1 pkill -x sleep
             is 1 '' ssh n2 test -e /etc/mine
             is 1 '' test -e /etc/mine
             is 0 '1' ssh n1 etcdctl get a --print-value-only
@@ -171,7 +172,7 @@ ExecStartPre=/bin/sh -c 'printf "<%%s>" "$$@" >/tmp/words' sh $WORDS ${WORDS} %H
 END
             is 1 'Warning: *daemon-reload*' ssh n1 'systemctl start etcd; test -e /tmp/words'
             is 0 '<a><b><a b><n1><n1>' ssh n1 'systemctl daemon-reload; systemctl restart etcd; cat /tmp/words'
-            """, *OUTAGE)
+            """, *OUTAGE, "--known=flaw/ignored-setting")
 
     def test_etcd_cannot_use_a_data_directory_of_root(self):
         copy = "ssh n1 'systemctl stop etcd; cd /var/lib/etcd; mv default old; cp -r old default'\n"
@@ -205,7 +206,7 @@ END
             is 0 '' ssh n2 systemctl start db
             is 1 '' test -e /opt/db/etcdctl
             is 0 '*' ssh n2 'ls /srv/db/member && /opt/db/etcdctl --endpoints=10.0.0.2:2379 endpoint status'
-            """, more=layout % "true")
+            """, "--known=flaw/membership", more=layout % "true")
 
     def test_other_units_have_a_state(self):
         check(self, r"""
@@ -323,7 +324,7 @@ END
             ssh n1 'cd /pki; cat own.key own.crt ca.crt >all.pem; printf %s "$(cat ca.crt)" >ca.pem'
             is 0 '' ssh n1 'sed -i "s,/own.[a-z]*,/all.pem,; s,ca.crt,ca.pem," /etc/default/etcd; systemctl restart etcd'
             is 0 'OK' etcdctl $tls --endpoints https://n1:2379 put a 1
-            """)
+            """, "--known=flaw/uneven-members")
         self.assertIn("it exits with 0", said)
 
     def test_a_member_without_tls_at_its_client_url_does_not_serve(self):

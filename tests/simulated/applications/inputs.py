@@ -105,7 +105,8 @@ class Rows(Case):
             {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {a: b}},
               template: {metadata: {labels: {a: b}}, spec: {hostPID: true, containers: [{
               name: etcd, image: etcd, envFrom: [{secretRef: {name: s}}], command: [etcd, --data-dir=/tmp/d,
-                '--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://db-0:2379']}]}}}}""")
+                '--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://$(IP):2379'],
+              env: [{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]}]}}}}""")
         render = ('echo "{apiVersion: v1, kind: Secret, metadata: {name: s}, '
                   f'stringData: {{ETCD_INITIAL_CLUSTER_TOKEN: t$$}}}}" # {ODD}')
         stored = self.repeat(ONE.replace("members: 1", "pods: {}\nmembers: replicas"), ON, [

@@ -10,7 +10,7 @@ from runbook_effects import removal, setting
 from runbook_ends import ALONE, RESTART, on
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import UNMET, UNSAFE
+from support.case import UNDECIDED, UNMET, UNSAFE
 
 DATA = "/var/lib/etcd/default"
 CLUSTER = ",".join(f"n{i}=http://10.0.0.{i}:2380" for i in (1, 2, 3))
@@ -133,7 +133,7 @@ class Certificates(Case):
     def test_client_certificates_stay_required_without_client_cert_auth(self):
         self.assertIn("with a trusted-ca-file, etcd requires client certificates",
                       self.said(on("n1", setting("CLIENT_CERT_AUTH=false"), RESTART), "--tls", *ALONE,
-                                "--effect=client-cert-auth=false", code=0))
+                                "--effect=client-cert-auth=false", code=UNDECIDED))
 
 
 class Effects(Case):

@@ -32,13 +32,13 @@ class Case(runbook_ends.Case):
 
 
 class Changes(Case):
-    def test_a_flag_beside_a_configuration_file_is_no_change_and_gets_a_warning(self):
+    def test_a_flag_beside_a_configuration_file_is_no_change_but_a_flaw(self):
         words = (*ALONE, "--etcd-config=/etc/etcd/etcd.yml")
         edited = self.once(on("n1", "echo 'quota-backend-bytes: 6442450944' >>/etc/etcd/etcd.yml", RESTART), *words)
         self.assertEqual(changes(edited["difference"]), [("quota-backend-bytes", ["n1"], "6442450944")])
         self.assertEqual(edited["warnings"], [])
         start = "ExecStart=\\nExecStart=/usr/bin/etcd --config-file /etc/etcd/etcd.yml --quota-backend-bytes=6442450944"
-        ignored = self.once(on("n1", drop_in(start), "systemctl daemon-reload", RESTART), *words)
+        ignored = self.once(on("n1", drop_in(start), "systemctl daemon-reload", RESTART), *words, code=UNMET)
         self.assertEqual(changes(ignored["difference"]), [])
         self.assertRegex("".join(ignored["warnings"]), "on n1, .*--quota-backend-bytes")
 
@@ -55,7 +55,8 @@ class Changes(Case):
                          r"at the end etcd 3\.\d\.\d+ on n1 changed nothing besides the revision has risen")
 
     def test_what_only_the_reboot_loads_is_shown_apart(self):
-        self.assertIn("changed nothing at reboot snapshot-count on n1: 100000 -> 77", self.shown(on("n1", COUNT), *ALONE))
+        self.assertIn("changed nothing at reboot snapshot-count on n1: 100000 -> 77",
+                      self.shown(on("n1", COUNT), *ALONE, code=UNMET))
 
     def test_a_member_that_is_down_is_not_read(self):
         said = self.shown("ssh n3 systemctl stop etcd", code=UNMET)
@@ -80,8 +81,8 @@ class Changes(Case):
         puts = "".join(f"{{ctl: put /k/{i:03} v}}, " for i in range(103))
         scenario = self.scenario(f"members: 1\ntimeline: [{puts}{{runbook: begin}}]")
         self.assertIn("103 keys deleted: /k/000, /k/001, /k/002, /k/003, /k/004 and 98 more",
-                      self.shown("etcdctl del --prefix /k/", scenario))
-        difference = self.once("etcdctl del --prefix /k/", scenario)["difference"]
+                      self.shown("etcdctl del --prefix /k/", scenario, "--effect=keys=/k/"))
+        difference = self.once("etcdctl del --prefix /k/", scenario, "--effect=keys=/k/")["difference"]
         self.assertEqual((len(difference["changes"]), difference["further_keys"]), (100, 3))
 
     def test_a_fault_is_shown_only_if_its_case_ends_otherwise(self):
@@ -92,17 +93,18 @@ class Changes(Case):
 
 
 class Warnings(Case):
-    def test_a_change_on_only_some_members_is_a_warning_in_the_table_and_in_the_run(self):
-        case = self.once(on("n2", COUNT, RESTART))
-        warning = "a change has reached n2, but not n1, n3: snapshot-count"
-        self.assertEqual((case["result"], case["warning"], case["caveats"]), ("warning", warning, [warning]))
-        run = self.json("run", "--json", *shlex.split(case["replay"])[2:])
-        self.assertEqual((run["runbook_warnings"], run["difference"]), ([warning], case["difference"]))
-        self.assertIn({"kind": "unfinished", "count": 1, "text": warning}, run["caveats"])
+    def test_a_change_on_only_some_members_is_a_flaw_in_the_table_and_in_the_run(self):
+        case = self.once(on("n2", COUNT, RESTART), code=UNMET)
+        flaw = "a change has reached n2, but not n1, n3: snapshot-count"
+        self.assertEqual((case["fingerprint"], case["warnings"], case["caveats"]), ("flaw/uneven-members", [flaw], [flaw]))
+        run = self.json("run", "--json", *shlex.split(case["replay"])[2:], code=UNMET)
+        self.assertEqual((run["runbook_warnings"], run["difference"]), ([flaw], case["difference"]))
+        self.assertIn({"kind": "uneven-members", "class": "flaw", "count": 1, "text": flaw}, run["caveats"])
 
-    def test_a_refused_addition_that_the_script_ignores_is_a_warning(self):
-        case = self.once("etcdctl member add n4 --learner --peer-urls http://10.0.0.1:2380; " + on("n1", "touch /etc/a"), *ALONE)
-        self.assertEqual(case["warning"], "the runbook reports success, but each `member add` was refused")
+    def test_a_refused_addition_that_the_script_ignores_is_a_flaw(self):
+        script = "etcdctl member add n4 --learner --peer-urls http://10.0.0.1:2380; " + on("n1", "touch /etc/a")
+        self.assert_fails(script, ALONE, "flaw/membership", "each `member add` was refused")
+        self.once(script, *ALONE, "--effect=none")
 
     def test_a_member_that_catches_up_with_the_others_gets_no_warning(self):
         scenario = self.scenario("members: {n1: {}, n2: {flags: {snapshot-count: 77}}, n3: {flags: {snapshot-count: 77}}}")

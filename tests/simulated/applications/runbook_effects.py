@@ -151,7 +151,7 @@ class Travels(Case):
         self.assertRegex(said, "effect +{certificates: renewed}")
         self.assertIn("begins without TLS", said)
         self.write("quorate.yaml", "tests:\n  t: {runbook: etcdctl put a 1, members: 1, faults: none}\n")
-        self.assertIn("1 ok; without `effect`", self.quorate("test", "--jobs=1"))
+        self.assertRegex(self.quorate("test", "--jobs=1"), "1 ok.*; without `effect`")
 
 
 class Causes(Case):
@@ -212,7 +212,8 @@ class Causes(Case):
         self.assert_passes(install % "/usr/bin/etcd", *ALONE, f"--effect=version={new}")
         self.assert_unmet(install % "/opt/etcd", (*ALONE, f"--effect=version={new}"), "version", f"is {old} on n1")
         self.assert_unmet(install % "/usr/bin/etcd", (*ALONE, "--effect=none"), "version", f"--effect version={new}")
-        self.assertIn("already true", self.once(install % "/usr/bin/etcd", *ALONE, f"--effect=version={old[:3]}")["warnings"][0])
+        case = self.once(install % "/usr/bin/etcd", *ALONE, f"--effect=version={old[:3]}", code=UNDECIDED)
+        self.assertIn("already true", case["reason"])
 
 
 class Members(Case):
@@ -259,7 +260,7 @@ class Members(Case):
         self.assert_passes("./replace-careful.sh", known, "--from=lost-member", "--effect=voters=3")
 
     def test_the_older_keys_keep_their_fingerprints_and_forbid_nothing_else(self):
-        script = "etcdctl del --prefix /; " + on("n1", RAISE, RESTART)
+        script = on("n1", RAISE, RESTART)
         for keys, fingerprint in ("voters: 1", "runbook/quorum/stop"), ("voters: 2", "runbook/complete"), \
                                  ("backup: true", "runbook/backup"):
             file = self.write_scenario(f"members: 1\nrunbook: {{{keys}}}")
@@ -287,10 +288,10 @@ class NewMembers(Case):
         script = self.rebuild("ADVERTISE_CLIENT_URLS=http://10.0.0.1:2379")
         self.assert_unmet(script, (*self.LOST, self.REPLACED), "client-urls", "to http://10.0.0.1:2379 on n3")
         self.assertIn("advertise-client-urls of n3 has http://10.0.0.1:2379, which is a URL of n1",
-                      self.once(script, *self.LOST)["warnings"])
+                      self.once(script, *self.LOST, code=UNMET)["warnings"])
 
-    def test_a_new_member_without_a_setting_of_the_others_gets_a_warning(self):
-        self.assertEqual(self.once(LEARN, *SPARE, "--flag=max-wals=9", "--effect=learner=n2")["warnings"],
+    def test_a_new_member_without_a_setting_of_the_others_is_a_flaw(self):
+        self.assertEqual(self.once(LEARN, *SPARE, "--flag=max-wals=9", "--effect=learner=n2", code=UNMET)["warnings"],
                          ["a new member differs from the others: max-wals is 9 on n1 and 5 on n2"])
 
     def test_the_members_of_a_first_cluster_are_compared_with_each_other(self):
@@ -394,7 +395,7 @@ class LineToPaste(Case):
         file = self.write_scenario("members: 1\nrunbook: true", "ctl: " + json.dumps(shlex.join(["put", odd, "1"])), "runbook: begin")
         script = f"etcdctl del {shlex.quote(odd)}; {SAVE} b.db\n" + on(
             "n1", RAISE, setting("CORS=http://a:1,http://b:1"), setting("ADVERTISE_CLIENT_URLS=http://n1:2379"), RESTART)
-        line = self.suggestion(script, file, ALONE[1])
+        line = self.suggestion(script, file, ALONE[1], "--known=runbook/keys")
         self.once(script, file, ALONE[1], *shlex.split(line["options"]))
         self.write("quorate.yaml", f"tests:\n  t: {{runbook: sh t.sh, scenarios: [{file}], faults: none, "
                    f"known: runbook/quorum/stop, {line['key']}}}\n")
@@ -406,7 +407,8 @@ class LineToPaste(Case):
 
     def test_a_change_of_some_members_has_no_line(self):
         for change in RAISE, setting("ADVERTISE_CLIENT_URLS=http://n1:2379"):
-            self.assertRegex(" ".join(self.table(on("n1", change, RESTART), "--faults=none").split()),
+            self.assertRegex(" ".join(self.table(on("n1", change, RESTART), "--faults=none",
+                                                 "--known=flaw/uneven-members").split()),
                              "No --effect describes its result: .* on n1, but not on n2, n3")
 
 

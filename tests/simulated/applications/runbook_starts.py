@@ -228,12 +228,13 @@ class Guards(Case):
                 self.assertIn(text, case["reason"])
 
     def test_other_lacks_are_only_named(self):
-        case = self.once(on("n1", "cat /proc/1/cgroup", "tell-the-team", "touch /etc/a"), *ALONE)
-        self.assertIn("tell-the-team is not installed", " ".join(case["caveats"]))
+        case = self.once(on("n1", "cat /proc/1/cgroup", "touch /etc/a"), *ALONE)
+        self.assertIn("/proc/PID/cgroup", " ".join(case["caveats"]))
 
-    def test_a_look_that_cannot_have_missed_the_member_passes(self):
-        self.once("sockstat; " + on("n1", "cat /proc/$(pidof etcd)/io", "systemctl stop etcd", "sockstat",
-                                    "systemctl start etcd"), *ALONE)
+    def test_a_look_that_cannot_have_missed_the_member_is_no_failed_guard(self):
+        self.once(on("n1", "cat /proc/$(pidof etcd)/io", "touch /etc/a"), *ALONE)
+        script = "sockstat; " + on("n1", "systemctl stop etcd", "sockstat", "systemctl start etcd")
+        self.assertEqual(self.once(script, *ALONE, code=UNDECIDED)["fingerprint"], "run/gap")
 
 
 if __name__ == "__main__":

@@ -41,14 +41,14 @@ class Settings(Case):
             CORRUPT_CHECK_TIME="1h", EXPERIMENTAL_INITIAL_CORRUPT_CHECK=1, AUTO_COMPACTION_RETENTION=2,
             LISTEN_CLIENT_URLS="http://127.0.0.1:2379,http://10.0.0.1:2379"),
             "sed -i '/LOGGER/d' /etc/default/etcd", RESTART)
-        self.assertEqual(self.changes(script, *ALONE),
+        self.assertEqual(self.changes(script, *ALONE, code=UNMET),
                          {"initial-corrupt-check": ("false", "true"), "auto-compaction-retention": ("0", "2h")})
 
     def test_a_file_is_read_as_etcd_reads_it(self):
         script = on("n1", keys("max-wals: 6", "max-wals: 7", "Max-Txn-Ops: 200", "grpc-keepalive-timeout: 30000000000",
                                "log-outputs: [stderr]", "max_snapshots: 9", "auto-compaction-retention: \"1\""), RESTART)
         script += "ssh n1 journalctl -u etcd | grep '\"max-wals\":7,\"max-snapshots\":5.*\"auto-compaction-retention\":\"0s\"'"
-        self.assertEqual(self.changes(script, *ALONE, f"--etcd-config={CONFIG}"), {
+        self.assertEqual(self.changes(script, *ALONE, f"--etcd-config={CONFIG}", code=UNMET), {
             "max-wals": ("5", "7"), "max-txn-ops": ("128", "200"), "grpc-keepalive-timeout": ("20s", "30s"),
             "log-outputs": ("default", "stderr")})
 
@@ -76,11 +76,11 @@ class Releases(Case):
 class Keys(Case):
     def test_the_first_keys_are_there_in_a_replay_too(self):
         script = "etcdctl del --prefix /services/ | grep -x 2 && etcdctl put /config/replicas 5 && etcdctl put new 1"
-        self.assertEqual(self.changes(script, *ALONE), {
+        self.assertEqual(self.changes(script, *ALONE, code=UNMET), {
             "/config/replicas": ("3", "5"), "/services/api/1": ("192.0.2.11:8080", None),
             "/services/api/2": ("192.0.2.12:8080", None)})
         self.assertIn(("new", 1), [(side["name"], side.get("count")) for side in self.difference["side_effects"]])
-        self.quorate("run", "quorate-runbook/t.cases.yaml", "--case=none", "--on=sim:etcd", "--", "sh", "t.sh")
+        self.quorate("run", "quorate-runbook/t.cases.yaml", "--case=none", "--on=sim:etcd", "--", "sh", "t.sh", code=UNMET)
 
     def test_a_scenario_gets_them_unless_it_may_count_on_its_own(self):
         for runbook, step, has in (("true", "ctl: put a 1", True), ("true", "ctl: compact 1", False),
@@ -89,28 +89,30 @@ class Keys(Case):
                                    ("true\nexpect: [{at: end, keys: {/config/replicas: }}]", "ctl: put a 1", False),
                                    ("{first-keys: false}", "ctl: put a 1", False)):
             file = self.write_scenario(f"members: 1\nrunbook: {runbook}", step, "runbook: begin")
-            self.assertEqual(bool(self.changes("etcdctl del schema-version", file)), has)
+            self.assertEqual(bool(self.changes("etcdctl del schema-version", file, code=UNMET if has else 0)), has)
 
     def test_steps_write_before_and_beside_the_runbook(self):
         file = self.write_scenario("members: 1\nrunbook: true", "ctl: put a 1", "ctl: put b 1", "ctl: put c 1", "runbook: begin",
                                    "ctl: put a 2", "ctl: put b 2")
-        self.assertEqual(self.changes("sleep 1; etcdctl put b 3; etcdctl del c", file), {"b": ("1", "3"), "c": ("1", None)})
+        self.assertEqual(self.changes("sleep 1; etcdctl put b 3; etcdctl del c", file, code=UNMET),
+                         {"b": ("1", "3"), "c": ("1", None)})
 
     def test_a_lease_may_expire_but_not_be_revoked(self):
         steps = [f"calls: [{{LeaseGrant: {{ID: {ttl}, TTL: {ttl}}}}}, {{Put: {{key: k{ttl}, value: v, lease: {ttl}}}}}]"
                  for ttl in (3, 4, 4096)]
         file = self.write_scenario("members: 1\nrunbook: true", *steps, "runbook: begin")
-        self.assertEqual(self.changes("etcdctl lease revoke 4; etcdctl lease revoke 1000", file),
+        self.assertEqual(self.changes("etcdctl lease revoke 4; etcdctl lease revoke 1000", file, code=UNMET),
                          {"k4": ("v", None), "k4096": ("v", None)})
 
     def test_the_keys_of_a_load_may_be_overwritten_but_not_lost(self):
         file = self.write_scenario("members: 1\nrunbook: {first-keys: false}\nload: {rate: 20/s, until: 1s}", "at: 2s, runbook: begin")
         self.assertEqual(self.changes("etcdctl put a 1", file), {})
-        self.assertEqual(set(self.changes("etcdctl del --prefix ''", file).values()), {("written by Quorate", None)})
+        self.assertEqual(set(self.changes("etcdctl del --prefix ''", file, code=UNMET).values()),
+                         {("written by Quorate", None)})
 
     def test_a_key_that_gets_a_lease_has_changed(self):
         script = "etcdctl put schema-version 42 --lease $(etcdctl lease grant 600 | cut -d' ' -f2)"
-        self.assertEqual(self.changes(script, *ALONE), {"schema-version": ("42", "42 with a lease")})
+        self.assertEqual(self.changes(script, *ALONE, code=UNMET), {"schema-version": ("42", "42 with a lease")})
 
     def test_keys_that_etcd_has_not_committed_are_not_gone(self):
         file = self.write_scenario("members: 1\nrunbook: true\nflags: {backend-batch-interval: 1h}")
@@ -120,7 +122,7 @@ class Keys(Case):
     def test_authentication_hides_no_key(self):
         script = "etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable\n" \
                  "etcdctl --user root:secret del schema-version"
-        difference = self.once(script, *ALONE)["difference"]
+        difference = self.once(script, *ALONE, code=UNMET)["difference"]
         self.assertEqual([change["name"] for change in difference["changes"]], ["schema-version"])
         self.assertEqual([gap["name"] for gap in difference["not_read"]], ["auth"])
 

@@ -7,6 +7,7 @@ import unittest
 import runs
 
 DATA = "/var/lib/etcd/default"
+UNEVEN = "--known=flaw/uneven-members"  # the tests change only one member
 
 
 class Case(runs.Case):
@@ -28,7 +29,7 @@ class Settings(Case):
                 'listen-peer-urls: http://0.0.0.0:2380' 'listen-client-urls: http://0.0.0.0:2379' \\
                 'advertise-client-urls: http://n2:2379' >/etc/etcd.yml
             printf '%s\\n' ETCD_CONFIG_FILE=/etc/etcd.yml ETCD_ELECTION_TIMEOUT=9000 >/etc/default/etcd
-            systemctl start etcd""", members=3)
+            systemctl start etcd""", members=3, options=[UNEVEN, "--known=flaw/ignored-setting"])
         self.assertIn("2 elections of at most 2 x 3s", said)
         self.assertIn("read the database of n1, n2, n3", said)
 
@@ -60,7 +61,7 @@ class CommandLine(Case):
         said = self.restart_with(f"""-name=n2 --data-dir /nowhere -data-dir {DATA} --force-new-cluster --logger=zap \\
             --force-new-cluster=F --election-timeout=9000 --enable-pprof -election-timeout 3000 \\
             --listen-client-urls http://localhost:2379 -listen-client-urls=http://0.0.0.0:2379 \\
-            --advertise-client-urls http://n2:2379""", "ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380")
+            --advertise-client-urls http://n2:2379""", "ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380", options=[UNEVEN])
         self.assertIn("2 elections of at most 2 x 3s", said)
         self.assertIn("read the database of n1, n2, n3", said)
         self.assertNotIn("begun by", said)
@@ -78,9 +79,9 @@ class CommandLine(Case):
 
 
 class Listeners(Case):
-    def test_a_member_that_does_not_listen_at_its_peer_url_gets_a_warning(self):
+    def test_a_member_that_does_not_listen_at_its_peer_url_is_a_flaw(self):
         said = self.on("n2", "echo ETCD_LISTEN_PEER_URLS=http://10.0.0.2:2390 >>/etc/default/etcd; systemctl restart etcd",
-                       members=3)
+                       members=3, code=7)
         self.assertIn("reports success, but n2 does not listen at its peer URL http://10.0.0.2:2380", said)
 
     def test_tls_where_the_clients_expect_none_fails(self):

@@ -2,7 +2,6 @@
 #define _DEFAULT_SOURCE
 #include "base/each.h"
 #include "journal/runbook.h"
-#include "journal/runbook_warnings.h"
 #include "on_etcd.h"
 
 #define FAST                                    \
@@ -53,7 +52,7 @@ static void passes(const char *text, const char *script, const char *warning)
     size_t count = 0;
     bool is_found = false;
     ARRAY_EACH (caveat, journal->caveats) {
-        if (is_runbook_warning(journal, caveat)) {
+        if (caveat_is_finding(caveat->kind)) {
             count++;
             is_found |= slice_starts_with(slice_str(caveat->text), warning);
         }
@@ -67,8 +66,11 @@ static void test_a_second_voter_takes_the_quorum_away_even_if_it_starts_at_once(
     (void)state;
     fails(ONE "runbook: true\n", ADD_N2(""), "runbook/quorum/add", 1, "2 voters, quorum 2, up: n1");
     BROKEN(RULE_RUNBOOK_QUORUM);
-    passes(ONE "runbook: true\n", ADD_N2("--learner"),
-           "the runbook reports success, but n2 is still a learner");
+    fails(ONE "runbook: true\n", ADD_N2("--learner"), "flaw/membership", 0, "--effect learner=n2");
+    BROKEN(RULE_NO_FLAW);
+    passes(HEAD "members: [n1]\nspares: [n2]\nhosts: {provisioned: true}\nrunbook: {effect: "
+                "{learner: n2}}\n",
+           ADD_N2("--learner"), "");
 }
 
 static void test_a_removed_member_may_be_stopped_at_once(void **state)
@@ -96,10 +98,20 @@ static void test_a_member_that_is_still_starting_does_not_count(void **state)
 static void test_a_quorum_that_is_gone_for_good_cannot_be_taken_away(void **state)
 {
     (void)state;
-    passes(HEAD "members: [n1, n2]\nrunbook: true\n" FAST "timeline: [{at: 1s, crash: n2}]\n",
+    passes(HEAD "members: [n1, n2]\nrunbook: {voters: 1}\n" FAST
+                "timeline: [{at: 1s, crash: n2}]\n",
            "sleep 2; ssh n1 'echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/default/etcd; "
            "systemctl restart etcd; sed -i /FORCE/d /etc/default/etcd'",
-           "the new cluster has only 1 of 2 voters");
+           "");
+}
+
+static void test_fewer_voters_in_a_new_cluster_have_to_be_stated(void **state)
+{
+    (void)state;
+    fails(HEAD "members: [n1, n2]\nrunbook: true\n" FAST "timeline: [{at: 1s, crash: n2}]\n",
+          "sleep 2; ssh n1 'echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/default/etcd; "
+          "systemctl restart etcd; sed -i /FORCE/d /etc/default/etcd'",
+          "flaw/membership", 0, "the new cluster has only 1 of 2 voters");
 }
 
 static void test_each_kind_of_outage_is_reported(void **state)
@@ -187,12 +199,14 @@ static void test_a_lost_member_is_a_failure_only_in_a_declared_state(void **stat
 
 #define SET_COUNT(value) "ssh n1 'echo ETCD_SNAPSHOT_COUNT=" value " >>/etc/default/etcd'"
 
-static void test_a_setting_may_wait_for_a_reboot_only_if_it_is_valid(void **state)
+static void test_a_setting_that_waits_for_a_reboot_breaks_one_rule(void **state)
 {
     (void)state;
-    passes(ONE "runbook: true\n", SET_COUNT("77"),
-           "only a reboot of n1 has loaded snapshot-count=77");
+    fails(ONE "runbook: {effect: {snapshot-count: 77}}\n", SET_COUNT("77"),
+          "runbook/effect/snapshot-count", 1, "instead of 77");
     EXEMPTED(EXEMPTION_NOT_RESTARTED);
+    fails(ONE "runbook: true\n", SET_COUNT("77"), "runbook/reboot/not-loaded", 0,
+          "the reboot has loaded snapshot-count=77");
     fails(ONE "runbook: true\n", SET_COUNT("many"), "runbook/reboot/down", 0, "many");
     BROKEN(RULE_RUNBOOK_REBOOT);
     BEYOND(EXEMPTION_NOT_RESTARTED);
@@ -249,6 +263,32 @@ static void test_only_a_real_restore_may_stop_the_cluster_and_drop_writes(void *
     BROKEN(RULE_RUNBOOK_RESTORE);
     BEYOND(EXEMPTION_RESTORE_OUTAGE);
     BEYOND(EXEMPTION_AFTER_BACKUP);
+}
+
+#define WITH_BACKUP                                                                               \
+    ONE "runbook: true\ntimeline: [{ctl: put a 1}, {backup: /var/backups/b.db}, {ctl: put b 1}, " \
+        "{runbook: begin}]\n"
+
+static void test_only_a_restore_may_drop_keys(void **state)
+{
+    (void)state;
+    passes(WITH_BACKUP, STOP("n1") RESTORE("1", "default", ""), "");
+    EXEMPTED(EXEMPTION_DROPPED_BY_RESTORE);
+    fails(WITH_BACKUP, "etcdctl del b", "runbook/keys", 1, "--effect keys=b");
+    BROKEN(RULE_RUNBOOK_KEYS);
+    BEYOND(EXEMPTION_DROPPED_BY_RESTORE);
+}
+
+#define PAUSE "timeline: [{at: 100ms, pause: n1, for: 100ms}]\n"
+
+static void test_a_runbook_may_decline_only_if_the_scenario_says_so(void **state)
+{
+    (void)state;
+    passes(ONE "runbook: {may-decline: true}\n" PAUSE, "sleep 1; exit 3", "the runbook declined");
+    EXEMPTED(EXEMPTION_DECLINED);
+    fails(ONE "runbook: true\n" PAUSE, "sleep 1; exit 3", "runbook/changes", 0, "may-decline");
+    fails(ONE "runbook: {may-decline: true}\n", "exit 3", "runbook/changes", 0, "changed nothing");
+    BEYOND(EXEMPTION_DECLINED);
 }
 
 #define RESTART_N1 "sleep 1; ssh n1 systemctl restart etcd; "
@@ -339,6 +379,9 @@ int main(void)
         cmocka_unit_test(test_a_removed_member_may_be_stopped_at_once),
         cmocka_unit_test(test_a_member_that_is_still_starting_does_not_count),
         cmocka_unit_test(test_a_quorum_that_is_gone_for_good_cannot_be_taken_away),
+        cmocka_unit_test(test_fewer_voters_in_a_new_cluster_have_to_be_stated),
+        cmocka_unit_test(test_only_a_restore_may_drop_keys),
+        cmocka_unit_test(test_a_runbook_may_decline_only_if_the_scenario_says_so),
         cmocka_unit_test(test_each_kind_of_outage_is_reported),
         cmocka_unit_test(test_an_exit_that_the_runbook_has_caused_is_no_crash),
         cmocka_unit_test(test_an_outage_belongs_to_the_command_or_fault_that_came_last),
@@ -346,7 +389,7 @@ int main(void)
         cmocka_unit_test(test_a_stopped_member_is_a_failure_only_if_success_is_reported),
         cmocka_unit_test(test_an_error_needs_a_fault),
         cmocka_unit_test(test_a_lost_member_is_a_failure_only_in_a_declared_state),
-        cmocka_unit_test(test_a_setting_may_wait_for_a_reboot_only_if_it_is_valid),
+        cmocka_unit_test(test_a_setting_that_waits_for_a_reboot_breaks_one_rule),
         cmocka_unit_test(test_only_a_member_without_a_unit_is_spared_the_reboot),
         cmocka_unit_test(test_success_needs_the_stated_number_of_voters),
         cmocka_unit_test(test_a_machine_that_founds_its_own_cluster_is_found),

@@ -74,13 +74,12 @@ class Sizes(ChartCase):
 
     def test_other_commands_and_manifests_have_their_own_size(self):
         self.assertEqual(self.size("--manifest", self.manifest(2))[0], 2)
-        size, warnings = self.size("--render", f"SIZE=$QUORATE_REPLICAS {PARALLEL} 1")
-        self.assertEqual(size, 1)
-        self.assertIn("has `replicas: 1` although $QUORATE_REPLICAS is 3", warnings)
+        self.assertEqual(self.size("--render", f"SIZE=$QUORATE_REPLICAS {PARALLEL} 1", "--replicas", 1)[0], 1)
 
     def test_a_size_that_cannot_be_tested_is_refused_once(self):
         for options, text in [
                 (["--manifest", self.write("8.yaml", self.read(self.manifest(8)))], "tested with 1 to 7 pods"),
+                (["--render", f"SIZE=$QUORATE_REPLICAS {PARALLEL} 1"], "has `replicas: 1` although $QUORATE_REPLICAS is 3"),
                 (["--manifest", self.manifest(3), "--replicas", 5], "--replicas is 5, but the StatefulSet has"),
                 (["--render", f"[ $QUORATE_REPLICAS = 1 ] && {PARALLEL}"], "pass --replicas 1"),
                 (["--render", PARALLEL, "--replicas", 8], "a number from 1 to 7"),

@@ -144,7 +144,8 @@ class Images(Case):
     def test_an_unknown_tag_is_assumed_to_have_the_shell_of_earlier_images(self):
         digest = "quay.io/coreos/etcd@sha256:a"
         for image, script in (digest, "true"), ("registry.k8s.io/etcd:3.5.23-0", "[[ a = a ]]"):
-            self.check(IDLE, manifest(container(f"{script} && exec {ETCD}", image=image)), "a pass assumes that the image")
+            self.check(IDLE, manifest(container(f"{script} && exec {ETCD}", image=image)), "a pass assumes that the image",
+                       code=UNDECIDED)
         for script in "exit 1", f"curl -V; exec {ETCD}":
             self.check(IDLE, manifest(container(script, image=digest)), code=UNDECIDED)
 
@@ -174,13 +175,13 @@ class Images(Case):
         (root / "usr").chmod(0o775)
         main = container(f"echo >/usr/a && echo >/run/etcd/a && echo wrote $?; echo >/bin/a; exec {ETCD}",
                          securityContext={"runAsUser": 1001})
-        self.check(IDLE, manifest(main), "wrote 0", "need an fsGroup",
+        self.check(IDLE, manifest(main), "wrote 0",
                    "/bin/a: Permission denied" if os.geteuid() == 0 else "as root to keep the owners",
-                   options=("--manifest", "m.yaml", "--image", "member=image"))
+                   options=("--manifest", "m.yaml", "--image", "member=image", "--leave-out", "Field/fsGroup"))
         if os.geteuid() == 0:
             os.chown(root, 1000, 1000)
             self.check(IDLE, manifest(main), "wrote 0", "as root to keep the owners",
-                       options=("--manifest", "m.yaml", "--image", "member=image"))
+                       options=("--manifest", "m.yaml", "--image", "member=image", "--leave-out", "Field/fsGroup"))
 
 
 class Shells(Case):

@@ -111,7 +111,7 @@ class Containers(Case):
 class Children(Case):
     def test_a_hook_lasts_while_a_child_holds_its_output(self):
         main = container(f"exec {ETCD}", lifecycle=hook("(sleep 1; etcdctl put a b && echo stored) & exit 3"))
-        said = self.check(DELETION, manifest(main), "exits with code 3: stored", "a preStop hook has failed")
+        said = self.check(DELETION, manifest(main), "exits with code 3: stored", "flaw/failed-hook", code=UNMET)
         self.assertEqual(round(rows(said, "its preStop hook")[0][0]), 2)
 
     def test_other_children_run_until_the_container_ends(self):

@@ -9,7 +9,7 @@ import chart_case
 from chart_case import container, manifest, mount
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import STALLED, UNDECIDED
+from support.case import STALLED, UNDECIDED, UNMET
 
 DOMAIN = "default.svc.cluster.local"
 ETCD = """exec etcd --logger zap --name $HOSTNAME --data-dir /data/etcd --heartbeat-interval 50 --election-timeout 250 \\
@@ -65,7 +65,7 @@ echo in $(hostname -d)
         script += ETCD.replace("--heartbeat-interval 50 --election-timeout 250", "")
         self.check_script("timeline: [{at: 100ms, restart: {member: all, by: stop, down: 1s}}]", script,
                           "the address 10.244.1.3", code=STALLED, replicas=2)
-        self.check_script(RESTART, script, "does not listen at its peer URL", replicas=2)
+        self.check_script(RESTART, script, "does not listen at its peer URL", replicas=2, code=UNMET)
 
     def test_ping_reaches_only_the_pods_that_exist(self):
         self.check_script("spares: [etcd-1]\nuntil: 1s", r"""
@@ -119,8 +119,10 @@ class Warnings(Case):
 
     def test_a_client_url_has_to_lead_to_etcd(self):
         for wrong in ".etcd:2397", ".none:2379":
-            self.check("until: 1s", chart(ETCD.replace(".etcd:2379", wrong)), "cannot reach etcd-0 at its advertise-client-urls")
-        self.check("until: 1s", chart(BOTH + ETCD.replace(".etcd:2379", ".none:2379"), replicas=2), "nor etcd-1 at", replicas=2)
+            self.check("until: 1s", chart(ETCD.replace(".etcd:2379", wrong)), "cannot reach etcd-0 at its advertise-client-urls",
+                       code=UNMET)
+        self.check("until: 1s", chart(BOTH + ETCD.replace(".etcd:2379", ".none:2379"), replicas=2), "nor etcd-1 at", replicas=2,
+                   code=UNMET)
 
 
 class Endpoints(Case):
@@ -129,7 +131,7 @@ class Endpoints(Case):
                        selector={"statefulset.kubernetes.io/pod-name": name}) for name in ("etcd-0", "etcd-1")]
         script = """own=http://peer-$HOSTNAME:7001 all=etcd-0=http://peer-etcd-0:7001,etcd-1=http://peer-etcd-1:7001
 [ $HOSTNAME = etcd-0 ] || look etcd-0 etcd-0.none
-""" + ETCD
+""" + ETCD.replace("$HOSTNAME.etcd:2379", "$(hostname -i):2379")
         said = self.check(RESTART + "  - {after: 2s, partition: {isolate: leader}, for: 3s}",
                           chart(script, own, 2, "none", livenessProbe={"tcpSocket": {"port": 2379}, **STRICT}),
                           "etcd-0=;", "etcd-0.none=;", "writes must succeed", replicas=2, options=TWICE)
@@ -139,6 +141,7 @@ class Endpoints(Case):
     def test_members_find_each_other_by_srv_records(self):
         peers = service("peers", [{"name": "etcd-server-ssl", "port": 2380}], clusterIP="None")
         command = ETCD.rpartition("--initial-cluster")[0].replace("listen-peer-urls http", "listen-peer-urls https")
+        command = command.replace(".etcd:2379", ".peers:2379")
         script = f"own=https://$(hostname -f):2380\n{command} --peer-auto-tls --discovery-srv peers.{DOMAIN}"
         self.check("until: 1s", chart(script, [peers], 2, "peers"), replicas=2)
 
@@ -177,7 +180,7 @@ class Probes(Case):
     def test_a_failure_has_its_reason(self):
         for port, reason in (8001, "refused"), (8002, "404"):
             hook = {"preStop": {"httpGet": {"port": port, "path": "/none"}}}
-            self.assertRegex(self.check(RESTART, chart(self.SCRIPT, lifecycle=hook)), f"preStop.*{reason}")
+            self.assertRegex(self.check(RESTART, chart(self.SCRIPT, lifecycle=hook), code=UNMET), f"preStop.*{reason}")
 
 
 unittest.main()

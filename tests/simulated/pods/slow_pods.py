@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Pods that load slowly or wait for a quorum, with their probes and hooks: slow_pods.py QUORATE [TEST]."""
 import pathlib
-import re
 import sys
 import unittest
 
@@ -75,25 +74,25 @@ class Kills(SlowCase):
     OUTAGE = "timeline: [{at: 1s, crash: [etcd-1, etcd-2], for: 12s}, {after: 13s}]"
     NO_QUORUM = "the liveness probe (httpGet /health) killed a pod that only lacked a quorum"
 
-    def test_a_kill_for_the_lack_of_a_quorum_is_a_warning_in_each_output(self):
-        self.roll(self.NO_QUORUM, "/livez", scenario=self.OUTAGE, pods="{}", livenessProbe=HEALTH)
+    def test_a_kill_for_the_lack_of_a_quorum_is_a_flaw_in_each_command(self):
+        self.roll(self.NO_QUORUM, "/livez", "flaw/probe-kill", scenario=self.OUTAGE, pods="{}", livenessProbe=HEALTH, code=UNMET)
         (self.dir / "quorate.yaml").write_text(
             "on: sim:etcd\ntests:\n  chart: {scenarios: [s.yaml], manifest: m.yaml, seeds: 1}\n")
-        self.assertRegex(" ".join(self.quorate("test").split()), "warning: [^:]*" + re.escape(self.NO_QUORUM))
+        self.assertIn(self.NO_QUORUM, " ".join(self.quorate("test", code=UNMET).split()))
         junit = next(self.dir.glob("quorate-results/**/junit.xml")).read_text()
         self.assertIn(self.NO_QUORUM, " ".join(junit.split()))
-        result = self.json("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
-        self.assertIn(self.NO_QUORUM, result["pod_warnings"][0]["text"])
-        self.assertEqual(result["application_warnings"], [])
+        campaign = ("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
+        self.assertIn("flaw/probe-kill", self.quorate(*campaign, code=UNMET))
+        self.quorate(*campaign, "--known=flaw/probe-kill")
 
     def test_a_kill_of_a_paused_member_is_the_purpose_of_the_probe(self):
         said = self.roll("its container is stopped", scenario="timeline: [{at: 1s, pause: etcd-0, for: 12s}, {after: 13s}]",
                          pods="{}", replicas=1, livenessProbe=HEALTH)
         self.assertNotIn("killed a pod", said)
 
-    def test_a_kill_during_the_load_is_a_warning_and_the_next_start_is_fast(self):
+    def test_a_kill_during_the_load_is_a_flaw_and_the_next_start_is_fast(self):
         said = self.roll("killed a pod while its etcd loaded", "add a startup probe", replicas=1, readinessProbe=HEALTH,
-                         livenessProbe=HEALTH)
+                         livenessProbe=HEALTH, code=UNMET)
         self.assertEqual(said.count(LOADS), 1)
 
     def test_a_liveness_probe_does_not_hide_a_late_probe_of_the_port(self):
@@ -110,7 +109,8 @@ class Advice(SlowCase):
 
     def test_livez_is_advised_by_the_version_of_the_image(self):
         for tag, advice in ("v3.4.23", "use a tcpSocket probe"), ("v3.4.29", "probe /livez"):
-            self.roll(advice, scenario=Kills.OUTAGE, pods="{}", livenessProbe=HEALTH, image=f"example.com/etcd:{tag}")
+            self.roll(advice, scenario=Kills.OUTAGE, pods="{}", livenessProbe=HEALTH, image=f"example.com/etcd:{tag}",
+                      code=UNMET)
 
     def test_a_deadlock_of_ordered_pods_is_named_and_ends_before_the_probe_gives_up(self):
         command = member_of(3).replace("$HOSTNAME", "etcd-0").split()[1:]
@@ -137,19 +137,21 @@ class FurtherProbes(SlowCase):
 
     def test_min_ready_seconds_has_to_outlast_the_load(self):
         self.roll(TOO_EARLY, code=UNMET, min_ready=20)
-        self.roll(UNTESTED, min_ready=30, readinessProbe=PORT)
+        self.roll(UNTESTED, min_ready=30, readinessProbe=PORT, code=UNDECIDED)
+        self.quorate("run", "s.yaml", "--on", "sim:etcd", "--manifest", "m.yaml", "--leave-out", "Probe/readiness")
 
     def test_a_member_that_votes_before_it_serves_keeps_the_quorum(self):
-        self.roll(UNTESTED, readinessProbe={**PORT, "initialDelaySeconds": 26}, flags="--heartbeat-interval=100")
+        self.roll(UNTESTED, readinessProbe={**PORT, "initialDelaySeconds": 26}, flags="--heartbeat-interval=100", code=UNDECIDED)
 
     def test_a_kill_before_the_first_readiness_probe_is_no_silent_pass(self):
-        self.roll(UNTESTED, "killed a pod while its etcd loaded", livenessProbe=HEALTH,
+        self.roll("killed a pod while its etcd loaded", livenessProbe=HEALTH, code=UNMET,
                   readinessProbe={**PORT, "initialDelaySeconds": 20})
 
-    def test_a_campaign_names_the_flaw_of_a_chart(self):
-        self.roll("cannot reach etcd-0", replicas=1, scenario=IDLE, pods="{}", flags="--advertise-client-urls=http://none:2379")
-        said = self.quorate("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
-        self.assertRegex(" ".join(said.split()), "warning: [^:]*cannot reach etcd-0")
+    def test_a_campaign_names_the_notes_about_a_chart(self):
+        self.roll("ETCD_OWN", replicas=1, scenario=IDLE, pods="{}", env=[{"name": "ETCD_OWN", "value": "a"}])
+        campaign = ("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", "--manifest", "m.yaml")
+        self.assertRegex(" ".join(self.quorate(*campaign).split()), "warning: [^:]*unknown variable ETCD_OWN")
+        self.assertIn("ETCD_OWN", self.json(*campaign)["pod_warnings"][0]["text"])
 
     def test_a_startup_probe_of_health_makes_up_for_a_probe_of_the_port(self):
         self.roll(readinessProbe=PORT, startupProbe={**HEALTH, "failureThreshold": 30})

@@ -62,7 +62,7 @@ exec {ETCD}""", "--twice", code=UNMET)
 class Stops(Case):
     def test_etcd_serves_until_the_command_before_the_stop_has_ended(self):
         said = self.run_pods(RESTART, f"exec {ETCD}", "--pre-stop",
-                             "etcdctl --endpoints $QUORATE_CLIENT_URL put left $QUORATE_REPLICAS_NOW && exit 4")
+                             "etcdctl --endpoints $QUORATE_CLIENT_URL put left $QUORATE_REPLICAS_NOW && exit 4", code=7)
         self.assertIn("its --pre-stop command exits with code 4", said)
         self.assertNotIn("grace period", said)
 

@@ -250,9 +250,9 @@ class Inputs(Case):
         self.assertIn("the controller has replaced etcd-0", pages)
         self.assertIn("123456789", pages)
 
-    def test_a_campaign_without_an_upgrade_says_that_the_option_has_no_effect(self):
+    def test_a_campaign_with_an_earlier_release_but_without_an_upgrade_is_undecided(self):
         self.upgrade(NEW.replace("quota-", "no-such-"), OLD, scenario=chart_case.IDLE)
-        said = self.quorate("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", *FROM_OLD)
+        said = self.quorate("campaign", "s.yaml", "--seeds", "1..1", "--on", "sim:etcd", *FROM_OLD, code=UNDECIDED)
         self.assertIn("--upgrade-from has no effect", said)
 
     def test_the_generated_values_of_the_earlier_release_repeat(self):

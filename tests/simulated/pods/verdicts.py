@@ -30,7 +30,7 @@ class Case(chart_case.Case):
         self.assertIn(f"fingerprint: pod/{fails}" if fails else "verdict: pass", said, said)
         return " ".join(said.split())
 
-    def run_chart(self, scenario, probes, fails=None, delay=0):
+    def run_chart(self, scenario, probes, fails=None, delay=0, options=()):
         item = "\n            - "
         manifest = subprocess.check_output([RENDER, "careless"], text=True)
         # The default log of etcd 3.4 does not show the checker when a member begins to serve.
@@ -38,7 +38,7 @@ class Case(chart_case.Case):
         if delay:
             manifest = manifest.replace(item + "etcd", item.join(["", "sh", "-c", f"sleep {delay}; exec etcd $@", "sh"]))
         (self.dir / "m.yaml").write_text(manifest + "".join(f"          {probe}\n" for probe in probes))
-        return self.run_pods(3, scenario, "--manifest", "m.yaml", fails=fails)
+        return self.run_pods(3, scenario, "--manifest", "m.yaml", *options, fails=fails)
 
 
 class Sizes(Case):
@@ -169,9 +169,10 @@ class Liveness(Case):
         said = self.run_chart("timeline: [{at: 1s, crash: etcd-2, for: 15s}]\nuntil: 17s", [probe], "quorum/probe")
         self.assertIn("the liveness probe kills the healthy member", said)
 
-    def test_it_may_kill_those_that_a_fault_has_cut_off(self):
-        self.run_chart("timeline: [{at: 1s, partition: [[etcd-0], [etcd-1], [etcd-2]], for: 9s}]\nuntil: 12s",
-                       [f"livenessProbe: {HEALTH}"])
+    def test_a_kill_of_those_that_a_fault_has_cut_off_takes_no_quorum_away(self):
+        said = self.run_chart("timeline: [{at: 1s, partition: [[etcd-0], [etcd-1], [etcd-2]], for: 9s}]\nuntil: 12s",
+                              [f"livenessProbe: {HEALTH}"], options=["--known=flaw/probe-kill"])
+        self.assertIn("only lacked a quorum", said)
 
 
 unittest.main()

@@ -9,7 +9,8 @@
 
 /* A put in the history of a database. */
 struct stored_put {
-    uint64_t hash; /* put_hash */
+    uint64_t hash;     /* put_hash */
+    uint64_t key_hash; /* put_key_hash */
     revision_t revision;
     const char *key; /* its printable beginning; NULL: it was overwritten or deleted later */
 };
@@ -112,6 +113,7 @@ struct backup_record {
     const struct database_content *members[SCENARIO_MEMBERS_MAX];
 };
 
+uint64_t put_key_hash(struct slice key);
 uint64_t put_hash(struct slice key, struct slice value);
 /* True if the history has this put at the revision; with 0, at any revision. */
 bool content_has(const struct database_content *content, uint64_t hash, revision_t revision);

@@ -49,6 +49,7 @@ struct unlike_fact {
     const char *name;
     const char *values; /* such as "5 on n1, n2 and 9 on n4" */
     bool is_path;       /* each member may well have its own */
+    bool is_chosen;     /* the user's input has set the value of the older members */
 };
 
 struct unlike_facts {

@@ -41,6 +41,15 @@ struct pod_event {
     bool is_ordered;          /* podManagementPolicy is OrderedReady */
 };
 
+/* A preStop hook, or a command of --pre-stop, that has failed. */
+struct failed_hook {
+    size_t member;
+    int64_t time_ns;
+    bool was_ready;      /* its pod is being deleted, and was ready until then */
+    const char *name;    /* such as "preStop hook" */
+    const char *failure; /* such as "exits with code 3" */
+};
+
 /* What the step `upgrade` has done. Sets of pods have bit i for member i. */
 struct pod_upgrade {
     bool is_applied;
@@ -68,7 +77,9 @@ struct pod_record {
     ARRAY(struct oracle_sample) later_samples;
     bool have_all_served; /* after the faults */
     bool has_slowed_start;
-    bool has_noticed_load; /* a startup or readiness probe has failed during a slow start */
+    bool has_noticed_load;     /* a startup or readiness probe has failed during a slow start */
+    bool leaves_out_readiness; /* --leave-out accepts that none has */
+    ARRAY(struct failed_hook) failed_hooks;
 };
 
 struct journal;

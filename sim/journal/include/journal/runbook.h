@@ -178,6 +178,9 @@ struct runbook_record {
     const char *wrong_settings;
     /* For each member: a unit that the script last started without loading its changed files. */
     const char *stale_units[SCENARIO_MEMBERS_MAX];
+    /* For each member: a sentence, if its last start has not run the etcd that the script has
+     * installed. */
+    const char *unused_binaries[SCENARIO_MEMBERS_MAX];
     bool met_fault; /* before its last exit, and other than the start state */
     ARRAY(struct runbook_attempt) attempts;
     /* In the order of their first changes. Steps and output number them from 1. */

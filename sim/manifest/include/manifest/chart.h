@@ -33,14 +33,14 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem,
                          struct chart_error *error);
 /* Returns the size that the chart has by itself, or by --replicas. Sets `refusal` to NULL, or to
  * the error with POD_REPLICAS_USUAL after which a single pod was tried. */
-size_t chart_replicas(struct chart *chart, const char **refusal);
+size_t chart_replicas(const struct chart *chart, const char **refusal);
 /* Replaces each case with one whose pods have the chart's names and ports. `chart` may be NULL. */
 void chart_name_pods(const struct chart *chart, struct scenario **cases);
 bool chart_has_named(const struct chart *chart, const struct scenario *s);
 /* Renders the manifests that runs of this case can ask for. `chart` may be NULL. */
 void chart_prepare(struct chart *chart, const struct scenario *s);
-/* To be called when all cases of a campaign are prepared. `chart` may be NULL. */
-void chart_warn_of_unused_options(struct chart *chart);
+/* True if no case that was prepared begins from --upgrade-from. `chart` may be NULL. */
+bool chart_has_unused_upgrade_from(const struct chart *chart);
 
 /* Returns why the step `upgrade` has nothing to apply, as a sentence; NULL: it has. `chart` may be
  * NULL. */

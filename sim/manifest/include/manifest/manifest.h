@@ -177,6 +177,10 @@ struct manifest {
     ARRAY(struct manifest_volume) volumes;
     ARRAY(struct manifest_service) services;
     ARRAY(struct manifest_omission) omissions;
+    /* What a pass would only assume. Each text ends with the option that waives it. */
+    ARRAY(const char *) gaps;
+    bool has_open_claims;      /* --leave-out says that every user may write to a new claim */
+    bool leaves_out_readiness; /* and that no probe has to notice a slow start */
 };
 
 /* The manifests of --manifest or --render. */

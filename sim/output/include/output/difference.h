@@ -8,6 +8,7 @@
 
 #include "base/slice.h"
 
+struct caveat;
 struct journal;
 struct json;
 
@@ -20,6 +21,10 @@ struct shown_difference {
     struct slice lines; /* each "LABEL\tTEXT"; an empty label continues the one above */
     struct slice json;
 };
+
+/* True for the outage of a restore and the writes that it drops, if the run has a difference to
+ * show them in. */
+bool difference_has_caveat(const struct journal *journal, const struct caveat *caveat);
 
 /* Appends a text without NULs; nothing for a run that has not read the cluster's states. */
 void difference_pack(const struct journal *journal, struct buf *out);

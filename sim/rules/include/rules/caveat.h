@@ -52,4 +52,11 @@ const char *caveat_remedy(enum caveat_kind kind);
 enum caveat_class caveat_class(enum caveat_kind kind);
 const char *caveat_class_name(enum caveat_kind kind);
 
+/* True for the kinds that are about the user's script or chart, and not about the run. Outputs show
+ * them apart from the other caveats. */
+static inline bool caveat_is_finding(enum caveat_kind kind)
+{
+    return kind == CAVEAT_UNFINISHED || caveat_class(kind) == CLASS_FLAW;
+}
+
 #endif

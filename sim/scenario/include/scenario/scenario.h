@@ -248,8 +248,9 @@ struct scenario {
     bool puts_first_keys; /* the warm-up puts some keys, so that a script has data to lose */
     struct position runbook_at;
     struct hosts_spec hosts;
-    bool runbook_backup;     /* that script has to leave a backup when it succeeds */
-    uint64_t runbook_voters; /* that the cluster has when that script succeeds; 0: not stated */
+    bool runbook_may_decline; /* after a fault, it may exit with an error before any change */
+    bool runbook_backup;      /* that script has to leave a backup when it succeeds */
+    uint64_t runbook_voters;  /* that the cluster has when that script succeeds; 0: not stated */
     struct text_list runbook_effect; /* its purpose, see scenario/runbook_effect.h */
     bool splits_logins;         /* each process that changes a server is a command of its own */
     bool grades_applications;   /* `outcome: applications` */

@@ -213,14 +213,6 @@ static void test_no_service_is_invented(void **state)
     assert_true(warns(state, parts, "has no `serviceName`"));
 }
 
-static void test_a_missing_account_gets_a_warning(void **state)
-{
-    struct parts parts = {.pod = "serviceAccountName: a"};
-    assert_true(warns(state, parts, "ServiceAccount a"));
-    parts.objects = OBJECT("ServiceAccount", "a", "");
-    assert_false(warns(state, parts, "ServiceAccount a"));
-}
-
 static void test_unused_data_is_bounded(void **state)
 {
     struct buf text = {.mem = mem_pool_mem(*state)};
@@ -248,7 +240,6 @@ int main(void)
         cmocka_unit_test(test_many_large_maps_are_refused),
         cmocka_unit_test(test_ports_of_all_services_are_bounded),
         cmocka_unit_test(test_no_service_is_invented),
-        cmocka_unit_test(test_a_missing_account_gets_a_warning),
         cmocka_unit_test(test_unused_data_is_bounded),
         cmocka_unit_test(test_tools_of_this_machine_get_a_warning),
     };

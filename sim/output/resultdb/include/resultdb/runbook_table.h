@@ -11,8 +11,5 @@ int resultdb_runbook_table_write(struct resultdb *store, const char *path, uint6
 /* The same for the artifact `calls-table`. */
 int resultdb_call_table_write(struct resultdb *store, const char *path, uint64_t seed,
                               struct slice text) MUST_CHECK;
-/* Marks a failure as accepted in the newest run of a case. Returns 0 or ERR_IO. */
-int resultdb_runbook_case_accept(struct resultdb *store, const char *scenario, uint64_t seed,
-                                 const char *fingerprint) MUST_CHECK;
 
 #endif

@@ -68,7 +68,7 @@ class Rows(Case):
             "--flag", "host-whitelist=10.0.0.1,localhost,a=b c,snapshot-count=99", "--omitted-keys", f",{ODD}", "--tls",
             "--no-copied-flags",
             "--env", f",A={ODD}", "--env", r"G=h\,I=j",
-            "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [], code=6)
+            "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
         self.assertEqual(stored["flag_list"],
                          ["auth-token=simple,ttl=5m", "host-whitelist=10.0.0.1,localhost,a=b c", "snapshot-count=99"])
         self.assertEqual(stored["from_config"][0], f"{ODD}/etcd.yml")
@@ -90,6 +90,7 @@ class Rows(Case):
         self.assertEqual(stored["effect_list"], [f"keys={ODD}", "voters=2", "revision=any"])
 
     def check_pod_options(self):
+        self.env["ROOT_PASSWORD"] = ODD  # for the printed command
         start = (f"exec etcd --name n1 --data-dir '/{ODD}/n1' --listen-client-urls http://0.0.0.0:2379 "
                  "--advertise-client-urls http://10.0.0.1:2379")
         stored = self.repeat(ONE.replace("boot: quick\n", ""), ON, [

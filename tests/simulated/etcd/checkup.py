@@ -85,8 +85,8 @@ class Inputs(Case):
         scenario = self.file("version: 2\nscenario: s\nmembers: 1\ntimeline: [{at: 0s, ctl: put a 1}]\n")
         for more, of_k3s in ("datastore-endpoint: x", False), ("cluster-init: true", False), ("etcd-arg: []", True):
             file = self.file(f"data-dir: x\ntoken: t\n{more}\n")
-            said = subprocess.run([QUORATE, "run", scenario, *ON, "--config-file", file],
-                                  cwd=self.dir, text=True, capture_output=True, check=True).stderr
+            # etcd has no such keys, so the run is undecided.
+            said = self.attempt("run", scenario, *ON, "--config-file", file, code=0 if of_k3s else 6).stderr
             self.assertEqual(("--election-timeout=5000" in said, "as etcd's own file" in said), (of_k3s, not of_k3s), said)
 
     def test_no_break_spaces_are_read_as_spaces_with_a_warning(self):

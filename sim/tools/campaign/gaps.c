@@ -89,8 +89,9 @@ static bool awaits_run(const struct campaign *c, const struct part *part)
            order_count_runs_of(c, (size_t)(part - c->parts.items)) > 0;
 }
 
-/* A shipped directory may run in part. But a case for any number of pods tests what no other one
- * does, such as the upgrade, and is not among the parts unless it fits the chart. */
+/* Under a time limit, a shipped directory may run in part. But a case for any number of pods tests
+ * what no other one does, such as the upgrade, and is not among the parts unless it fits the chart.
+ */
 static bool counts_on_its_own(const struct part *part)
 {
     return !shipped_contains(part->s->path) || part->s->min_replicas != 0;
@@ -147,20 +148,8 @@ static bool is_listed(const struct campaign *c, const struct scenario *s)
 static void check_results(struct campaign *c)
 {
     ARRAY_EACH (part, c->parts) {
-        if (part->runs > 0 && runs_with_result(part) == 0 && counts_on_its_own(part) &&
-            !is_listed(c, part->s)) {
+        if (part->runs > 0 && runs_with_result(part) == 0 && !is_listed(c, part->s)) {
             add(c, part->s->name, part->s->path, 1, NO_RESULT, VERDICT_UNDECIDED);
-        }
-    }
-    ARRAY_EACH (path, c->gaps.shipped) {
-        bool has_run = false;
-        bool has_result = false;
-        ARRAY_EACH (part, c->parts) {
-            has_run |= is_within(part->s->path, *path) && part->runs > 0;
-            has_result |= is_within(part->s->path, *path) && runs_with_result(part) > 0;
-        }
-        if (has_run && !has_result) {
-            add_shipped(c, *path, NO_RESULT, VERDICT_UNDECIDED);
         }
     }
 }
@@ -168,7 +157,7 @@ static void check_results(struct campaign *c)
 void gaps_check_runs(struct campaign *c)
 {
     misses_check(c);
-    if (needs_each_scenario(c) && c->failing == 0) {
+    if ((c->options.checks_gaps || c->tabled.count > 0) && c->failing == 0) {
         check_results(c);
     }
     if (!c->by_time) {

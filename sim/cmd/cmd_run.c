@@ -30,6 +30,7 @@
 #include "replay/twice.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
+#include "shared_gaps.h"
 
 #define FAILURES   "quorate-failures"
 #define COLUMNS    100
@@ -58,6 +59,7 @@ struct running {
     uint64_t failed;
     struct buf failures; /* the summary: one line for each failed case */
     struct buf outcomes; /* and the outcome of each run */
+    struct shared_gaps shared_gaps;
     struct twice_part part;
     bool keeping; /* true while a failed run is repeated to store it */
     struct run_meter meter;
@@ -107,7 +109,7 @@ static struct run_options options_of(struct running *c)
     run_meter_begin(&c->meter, c->mem, c->keeping ? "storing the failed run: " : "");
     o.progress = silent ? NULL : &c->meter.progress;
     o.warn = c->part.asked ? NULL : warn;
-    o.stands_alone = true;
+    o.stands_alone = c->only != NULL || !gaps_are_pooled(c->s);
     o.until_ns = c->until_ns;
     o.events_max = c->part.events_max;
     o.memory_fill = c->part.fill;
@@ -359,6 +361,7 @@ static int run_scenario(struct running *c)
         keep_failure(c, &run, &kept);
     }
     count_case(c, run);
+    shared_gaps_add(&c->shared_gaps, run_journal(run), c->mem);
     if (c->several) {
         list_outcome(c, run);
     }
@@ -529,8 +532,13 @@ static int run_cases(struct running *c, struct scenario *first)
         input_run_refuse_case(first, c->path, c->only, cmd_messages());
         return EXIT_INVALID;
     }
+    struct buf gaps = {.mem = c->mem};
+    worst = worse(worst, verdict_exit(shared_gaps_verdict(&c->shared_gaps, &gaps)));
     if (c->cases > c->platforms.count && !c->json && !c->trace) {
+        buf_add_slice(&c->failures, buf_slice(&gaps));
         tell_cases(c, worst);
+    } else {
+        cmd_show(stderr, &gaps);
     }
     return worst;
 }

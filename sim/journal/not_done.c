@@ -1,5 +1,6 @@
 #include "journal/not_done.h"
 
+#include "base/assert.h"
 #include "base/text.h"
 #include "journal/journal.h"
 #include "journal/renamed_flags.h"
@@ -40,13 +41,39 @@ static struct not_done *add_entry(struct journal *journal, enum not_done_kind ki
     return entry;
 }
 
+/* The kinds that are about a step are notes, because another firing or victim may make up for them.
+ * A step that has had no effect at all gets a gap of its own (runner/misses.h). */
+static enum caveat_kind caveat_of(enum not_done_kind kind)
+{
+    switch (kind) {
+    case NOT_DONE_DROPPED: return CAVEAT_DROPPED;
+    case NOT_DONE_UNREACHED: return CAVEAT_NOT_REACHED;
+    case NOT_DONE_NO_MEMBER: return CAVEAT_NO_MEMBER;
+    case NOT_DONE_REPLACED:
+    case NOT_DONE_NOT_DRAWN:
+    case NOT_DONE_RENAMED:
+    case NOT_DONE_LIMITED:
+    case NOT_DONE_NO_EFFECT:
+    case NOT_DONE_OTHER_LINKS:
+    case NOT_DONE_SKIPPED: return CAVEAT_NOT_DONE;
+    }
+    UNREACHABLE();
+}
+
+struct not_done *journal_not_done_as(struct journal *journal, enum not_done_kind kind, int line,
+                                     const char *text, bool is_optional)
+{
+    struct not_done *entry = add_entry(journal, kind, line, text);
+    const bool is_waived = is_optional && caveat_class(caveat_of(kind)) == CLASS_GAP;
+    journal_add_caveat(journal, is_waived ? CAVEAT_NOT_DONE : caveat_of(kind), entry->text, 1)
+        ->line = line;
+    return entry;
+}
+
 struct not_done *journal_not_done(struct journal *journal, enum not_done_kind kind, int line,
                                   const char *text)
 {
-    struct not_done *entry = add_entry(journal, kind, line, text);
-    journal_add_caveat(journal, kind == NOT_DONE_NO_MEMBER ? CAVEAT_NO_MEMBER : CAVEAT_NOT_DONE,
-                       entry->text, 1);
-    return entry;
+    return journal_not_done_as(journal, kind, line, text, false);
 }
 
 void journal_rename_flag(struct journal *journal, const char *flag, int line, const char *text)

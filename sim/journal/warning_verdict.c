@@ -7,6 +7,7 @@
 #include "scenario/recording.h"
 
 #define LISTED_MAX 4 /* gaps of one case */
+#define MORE_SEEDS "in a campaign, one seed with it is enough"
 
 /* The gaps of several runs ----------------------------------------------------------------------*/
 
@@ -46,10 +47,34 @@ void gaps_pack(const struct journal *journal, struct buf *out)
             continue;
         }
         pack_gap(caveat, out);
-        if (needs_all) {
+        if (needs_all || caveat->kind == CAVEAT_NOT_REACHED) {
             out->ptr[mark] = '-';
         }
     }
+    /* A timeline that a failure has ended cannot show that the gaps of other runs were chance. */
+    if (journal->timeline_incomplete && out->len == mark + strlen("+\n")) {
+        out->len = mark;
+    }
+}
+
+static void pack_missed_goals(const struct journal *journal, struct buf *out)
+{
+    ARRAY_EACH (goal, journal->goals) {
+        if (!goal->reached) {
+            buf_printf(out, "0 not seen: %s; " MORE_SEEDS "\n", goal->name);
+        }
+    }
+    ARRAY_EACH (evidence, journal->evidence) {
+        if (!evidence->is_seen && evidence->chances >= EVIDENCE_CHANCES) {
+            buf_printf(out, "0 not seen: %s; " MORE_SEEDS "\n", evidence->what);
+        }
+    }
+}
+
+void gaps_pack_goals(const struct journal *journal, struct buf *out)
+{
+    buf_add_str(out, "+\n");
+    pack_missed_goals(journal, out);
 }
 
 struct gap_count *gap_sums_entry(struct gap_sums *sums, uint64_t line, struct slice text,
@@ -67,7 +92,7 @@ struct gap_count *gap_sums_entry(struct gap_sums *sums, uint64_t line, struct sl
 
 void gap_sums_add(struct gap_sums *sums, struct slice packed, bool has_failed, struct mem *mem)
 {
-    sums->runs++;
+    sums->runs += packed.len > 0 || has_failed;
     if (has_failed) {
         return;
     }
@@ -166,6 +191,9 @@ static void fail_for_gaps(struct journal *journal)
     struct buf text = {.mem = journal->mem};
     struct gap_sums sums = {0};
     gaps_pack(journal, &packed);
+    if (journal->given->case_name == NULL && !journal->timeline_incomplete) {
+        pack_missed_goals(journal, &packed);
+    }
     gap_sums_add(&sums, buf_slice(&packed), journal_worst_failure(journal) != NULL, journal->mem);
     if (gap_sums_verdict(&sums) == VERDICT_UNDECIDED) {
         buf_add_str(&text, "the run has not tested all that it was asked to\n");

@@ -402,6 +402,8 @@ static const struct key_rule further_keys[] = {
      "Quiet period at the end of the timeline, in which no random fault begins; default: 0s"},
     {"subsets", IN(struct nemesis_plan, subsets), "bool",
      "Each seed uses only some of the faults, variants and aims; default: false"},
+    {"optional", IN(struct nemesis_plan, is_optional), "bool",
+     "A run may pass without the faults that its platform lacks, or without any; default: false"},
 };
 #define FAULT_KEYS (NEMESIS_KINDS + 2)
 

@@ -69,6 +69,22 @@ static void read_symptoms(struct parser *p, void *into, const struct tree *t)
     value_texts(p, t, "`symptoms`", &p->s->symptoms);
 }
 
+static void read_optional_flags(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    value_texts(p, t, "`optional-flags`", &p->s->optional_flags);
+}
+
+bool scenario_flag_is_optional(const struct scenario *s, const char *name)
+{
+    for (size_t i = 0; i < s->optional_flags.count; i++) {
+        if (strcmp(flag_short_name(s->optional_flags.items[i]), flag_short_name(name)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void read_flags(struct parser *p, void *into, const struct tree *t)
 {
     (void)into;
@@ -287,6 +303,8 @@ static const struct key_rule root_keys[] = {
      "Initial members: a count, a range such as 3..7, their names, or with `pods` the word "
      "replicas"},
     {"flags", read_flags, "flags | ~[text]", "Server flags for all members"},
+    {"optional-flags", read_optional_flags, "texts",
+     "Names of flags without which a run may pass if its server lacks them"},
     {"configuration", configuration_read, "=random | [configuration-option]",
      "How simulated etcd is configured beside `flags`; with random, each seed picks valid "
      "settings"},
@@ -326,8 +344,8 @@ static const struct key_rule root_keys[] = {
     {"expect", read_later, "[expectation] | ~expectation",
      "Expectations, checked during an interval or at the end"},
     {"reaches", read_later, "[text | reached-event]",
-     "Events that show that the scenario's target situation occurred; a run that misses one is not "
-     "reached"},
+     "Events that show that the scenario's target situation occurred; a run that misses one is "
+     "undecided"},
     {"sweep", read_later, "text",
      "Makes the cases a sweep: names the range of `vary` that gives a failpoint's `nth`"},
     {"vary", read_later, "{text | [text] | {nothing | {any}}}",

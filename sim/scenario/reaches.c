@@ -57,6 +57,15 @@ static void read_before(struct parser *p, void *into, const struct tree *t)
     reach->has_before = read_point(p, t, "`before`", &reach->before);
 }
 
+static void read_optional(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"false", "if-hidden", "true"};
+    struct reach_spec *reach = into;
+    const int choice = value_choice(p, t, "`optional`", names, COUNT(names));
+    reach->may_be_hidden = choice == 1 || choice == 2;
+    reach->may_be_missed = choice == 2;
+}
+
 static const struct key_rule reach_keys[] = {
     {"when", read_when, "text", "Condition that has to be true once, as in a step"},
     {"at", read_at, "text",
@@ -65,6 +74,9 @@ static const struct key_rule reach_keys[] = {
      "Time or label (LABEL, LABEL.end + 2s) from which on events count; default: 0s"},
     {"before", read_before, "text",
      "Time or label until which it has to be true; default: the end of the timeline"},
+    {"optional", read_optional, "bool | =if-hidden",
+     "Lets a run pass without the event; with if-hidden, only on a platform that cannot show it; "
+     "default: false"},
 };
 
 /* Returns the values of the item in one line, such as "snapshot(n3) after ready". */
@@ -75,7 +87,7 @@ static const char *words_of(struct parser *p, const struct tree *item)
         const struct tree *value = tree_get(item, reach_keys[i].name);
         if (value != NULL && reach_keys[i].read == read_when) {
             buf_add_str(&text, value->text);
-        } else if (value != NULL) {
+        } else if (value != NULL && reach_keys[i].read != read_optional) {
             buf_printf(&text, "%s%s %s", text_comma(text.len), reach_keys[i].name, value->text);
         }
     }

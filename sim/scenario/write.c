@@ -287,6 +287,11 @@ static void add_settings(const struct scenario *s, struct buf *out)
         write_flags(out, &s->flags);
         buf_add_u8(out, '\n');
     }
+    for (size_t i = 0; i < s->optional_flags.count; i++) {
+        buf_add_str(out, i == 0 ? "optional-flags: [" : ", ");
+        write_text(out, s->optional_flags.items[i]);
+    }
+    buf_add_str(out, s->optional_flags.count > 0 ? "]\n" : "");
     if (s->dns.count > 0) {
         write_dns(&s->dns, out);
         buf_add_u8(out, '\n');

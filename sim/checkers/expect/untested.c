@@ -114,8 +114,6 @@ static void check_recurring(struct journal *journal, const struct step *step,
     const char *why = why_unfinished(journal, step, st);
     if (step->expect.present && st->checks == 0) {
         fail_untested(journal, step->at, why);
-    } else if (st->firings == 0 && step->action.kind != ACTION_WAIT) {
-        journal_add_caveat_at(journal, CAVEAT_UNTESTED, step->at.line, why);
     }
 }
 

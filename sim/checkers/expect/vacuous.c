@@ -180,15 +180,50 @@ static size_t drawn_commands(const struct journal *journal)
     return count;
 }
 
+/* True if the scenario expects that the timeline ends without a working cluster. */
+static bool expects_stall(const struct journal *journal)
+{
+    const struct scenario *s = journal->s;
+    for (size_t i = 0; i < s->end_count; i++) {
+        if (s->ends[i].leader == END_LEADER_NONE) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < s->interval_count; i++) {
+        const struct interval_expect *e = &s->intervals[i];
+        if (e->demand[SERVICE_WRITES] == DEMAND_CANNOT &&
+            journal_point_ns(journal, &e->to) + MS_NS >= journal->end_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns why the run has not checked that the cluster recovers; EXEMPTION_NONE: it has. */
+static enum exemption_name why_unsettled(const struct journal *journal)
+{
+    if (!journal->s->settle) {
+        return EXEMPTION_NO_SETTLE;
+    }
+    if (!journal->settle.done) {
+        return EXEMPTION_BEYOND_BUDGET;
+    }
+    if (journal->settle.healed != 0) {
+        return EXEMPTION_NONE;
+    }
+    if (expects_stall(journal) || journal->s->unbounded) {
+        return EXEMPTION_STALL_EXPECTED;
+    }
+    const bool has_other_cause = has_drawn_faults(journal) || journal->failures.count > 0;
+    return has_other_cause ? EXEMPTION_NO_QUORUM_LEFT : EXEMPTION_QUORUM_DESTROYED;
+}
+
 static void note_settle(struct journal *journal)
 {
     if (rule_has_failed(journal, RULE_SETTLE)) {
         return;
     }
-    enum exemption_name exemption = !journal->s->settle           ? EXEMPTION_NO_SETTLE
-                                    : !journal->settle.done       ? EXEMPTION_BEYOND_BUDGET
-                                    : journal->settle.healed == 0 ? EXEMPTION_NO_QUORUM_LEFT
-                                                                  : EXEMPTION_NONE;
+    const enum exemption_name exemption = why_unsettled(journal);
     if (exemption == EXEMPTION_NONE) {
         rule_held(journal, RULE_SETTLE);
         return;

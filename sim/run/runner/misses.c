@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "run.h"
 #include "scenario/optional_step.h"
+#include "scenario/recording.h"
 
 static void add(const struct journal *journal, struct run_misses *misses, enum miss_kind kind,
                 int line, const char *text)
@@ -53,24 +54,19 @@ static size_t count_unlisted_disks(const struct run *run, size_t index)
     return count;
 }
 
-/* A disk fault has an entry for each victim that it has spared, and a link fault one for all. */
+/* A disk fault counts each victim that it has spared, and a link fault once for all firings. */
 static bool has_spared_all(const struct run *run, size_t index)
 {
     const struct journal *journal = run->journal;
     const struct step_record *record = &journal->steps[index];
     const struct step *step = &journal->s->steps[index];
-    const bool is_disk = step->action.kind == ACTION_DISK;
-    const bool recurs = step->trigger.kind == TRIGGER_EVERY || step->trigger.each;
     const size_t victims = (size_t)MAX(__builtin_popcountll(record->victims), 1);
-    size_t entries = count_unlisted_disks(run, index);
-    ARRAY_EACH (entry, journal->not_done) {
-        const bool is_over_budget = entry->kind == NOT_DONE_LIMITED && is_disk && !recurs;
-        if ((entry->kind == NOT_DONE_NO_EFFECT || is_over_budget) && entry->line != 0 &&
-            entry->line == step->at.line) {
-            entries += entry->count;
-        }
+    const size_t futile = run->timeline->steps[index].futile + count_unlisted_disks(run, index);
+    switch (step->action.kind) {
+    case ACTION_DISK: return futile >= record->firings * victims;
+    case ACTION_LINK: return futile > 0;
+    default: return futile >= record->firings;
     }
-    return entries >= (is_disk ? record->firings * victims : 1);
 }
 
 /* A recurring step keeps its title if a later firing is skipped. */
@@ -92,7 +88,7 @@ static bool has_taken_effect(const struct run *run, size_t index)
     if (a->kind == ACTION_TRAP && st->record->victims != 0) {
         return st->trapped != 0;
     }
-    return (a->kind != ACTION_DISK && a->kind != ACTION_LINK) || !has_spared_all(run, index);
+    return !has_spared_all(run, index);
 }
 
 bool run_step_is_idle(const struct run *run, size_t index)
@@ -144,13 +140,14 @@ static void add_steps(const struct run *run, struct run_misses *misses)
 {
     const struct journal *journal = run->journal;
     bool has_fault = has_random_fault(run);
-    bool lacks_fault = scenario_has_nemesis(journal->given) && !has_fault && !journal->cut_short;
+    bool lacks_fault = scenario_has_nemesis(journal->given) && !journal->given->plan.is_optional &&
+                       !has_fault && !journal->cut_short;
     if (lacks_fault) {
         add(journal, misses, MISS_NEMESIS, 0, "no random fault took effect");
     }
     for (size_t i = 0; i < journal->given->step_count; i++) {
         const struct step *step = &run->s->steps[i];
-        if (!run_step_is_idle(run, i)) {
+        if (step->action.kind == ACTION_WAIT || has_taken_effect(run, i)) {
             has_fault |= is_fault(&step->action);
         } else if (!step_is_optional(step) && is_missed(run, i)) {
             struct buf title = {.mem = journal->mem};
@@ -170,10 +167,11 @@ static void add_events(const struct run *run, struct run_misses *misses)
     const struct journal *journal = run->journal;
     for (size_t i = 0; i < run->s->reach_count; i++) {
         const struct reach_spec *reach = &run->s->reaches[i];
-        if (run->timeline->reaches[i] == REACH_UNCHECKED) {
+        const enum reach result = run->timeline->reaches[i];
+        if (result == REACH_UNCHECKED && !reach->may_be_hidden) {
             add(journal, misses, MISS_HIDDEN_EVENT, reach->at.line,
                 text_printf(journal->mem, "not visible on this platform: %s", reach->text));
-        } else if (run->timeline->reaches[i] == REACH_MISSED && !journal->cut_short) {
+        } else if (result == REACH_MISSED && !reach->may_be_missed && !journal->cut_short) {
             add(journal, misses, MISS_EVENT, reach->at.line,
                 text_printf(journal->mem, "never seen: %s", reach->text));
         }
@@ -199,4 +197,31 @@ struct run_misses run_misses(const struct run *run)
         add_events(run, &misses);
     }
     return misses;
+}
+
+void misses_add_gaps(struct run *run)
+{
+    if (run->journal->timeline_incomplete && run->had_timeline) {
+        return; /* they are consequences of the failure that has ended the timeline */
+    }
+    const struct run_misses misses = run_misses(run);
+    const bool needs_each_step =
+        !scenario_is_whole_recording(run->journal->given) || misses.lacks_all_faults;
+    ARRAY_EACH (miss, misses.list) {
+        switch (miss->kind) {
+        case MISS_STEP:
+            if (needs_each_step) {
+                journal_add_caveat_at(run->journal, CAVEAT_IDLE_STEP, miss->line, miss->text);
+            }
+            break;
+        case MISS_NEMESIS:
+            journal_add_caveat_at(run->journal, CAVEAT_NO_RANDOM_FAULT, miss->line, miss->text);
+            break;
+        case MISS_HIDDEN_EVENT:
+            journal_add_caveat_at(run->journal, CAVEAT_NOT_VISIBLE, miss->line, miss->text);
+            break;
+        case MISS_EVENT: /* the timeline has listed it as not done */
+        case MISS_KINDS: break;
+        }
+    }
 }

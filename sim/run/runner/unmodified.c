@@ -74,6 +74,18 @@ static enum not_done_kind describe_wal_segments(const struct target *server,
     return NOT_DONE_RENAMED;
 }
 
+static void list_flag(struct run *run, enum not_done_kind kind, const struct flag *flag,
+                      struct buf *text)
+{
+    const bool is_optional = scenario_flag_is_optional(run->s, flag->name);
+    if (kind == NOT_DONE_DROPPED && !is_optional) {
+        buf_printf(text, "; remove it, or write `optional-flags: [%s]` in the scenario",
+                   flag->name);
+    }
+    journal_not_done_as(run->journal, kind, flag->at.line, buf_cstr(text), is_optional)->flag =
+        flag->name;
+}
+
 /* Lists the flags that the server does not get as written. Those from `asked` on were drawn; they
  * are only tried, unless they change the server's memory. */
 static void try_flags(struct run *run, const struct target *server, const struct flag_list *flags,
@@ -91,6 +103,7 @@ static void try_flags(struct run *run, const struct target *server, const struct
         } else if (is_ignored) {
             buf_printf(&text, "%s lacks the flag --%s", server->version, flag->name);
         } else if (strcmp(flag->name, "log-level") == 0 && strcmp(flag->value, "error") == 0) {
+            kind = NOT_DONE_REPLACED;
             buf_add_str(&text,
                         "--log-level=error is not passed on, because Quorate needs the whole log");
         } else if (target_renames(server, flag, &text)) {
@@ -99,7 +112,7 @@ static void try_flags(struct run *run, const struct target *server, const struct
         if (is_listed && kind == NOT_DONE_RENAMED) {
             journal_rename_flag(run->journal, flag->name, flag->at.line, buf_cstr(&text));
         } else if (is_listed && text.len > 0) {
-            journal_not_done(run->journal, kind, flag->at.line, buf_cstr(&text))->flag = flag->name;
+            list_flag(run, kind, flag, &text);
         }
         buf_fini(&text);
     }
@@ -148,7 +161,7 @@ static void choose_tls(struct run *run, struct scenario *own)
     if (own->tls == TLS_ALL && !own->has_tls_port) {
         journal_not_done(
             run->journal, NOT_DONE_DROPPED, own->tls_at.line,
-            "only members use TLS in the simulator; on real processes, clients do too");
+            "only members use TLS in the simulator; write `tls: members`, or use real processes");
     }
     scenario_set_tls(own, TLS_MEMBERS, run->mem);
     if (scenario_hides_plaintext(own)) {
@@ -207,7 +220,11 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
     target_limit_nemesis(target, own, &removed);
     if (removed.len > 0) {
         buf_add_str(&removed, ": this platform does not support these random faults");
-        journal_not_done(run->journal, NOT_DONE_NOT_DRAWN, 0, buf_cstr(&removed));
+        const bool is_optional = own->plan.is_optional;
+        buf_add_str(&removed,
+                    is_optional ? "" : "; remove them, or write `optional: true` in `nemesis`");
+        journal_not_done(run->journal, is_optional ? NOT_DONE_NOT_DRAWN : NOT_DONE_DROPPED, 0,
+                         buf_cstr(&removed));
     }
     return own;
 }

@@ -93,6 +93,7 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
         m->view->ever_booted && m->view->epoch != t->journal->epoch) {
         journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
                         "skipped: it belongs to another cluster epoch");
+        t->steps[index].futile++;
         step_not_done(t, index, NOT_DONE_LIMITED, "skipped a member of another cluster epoch");
         return false;
     }
@@ -107,6 +108,7 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
     if (recurs(step) && !t->s->unbounded) {
         journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
                         text_printf(t->journal->mem, "skipped: %s", buf_cstr(&who)));
+        t->steps[index].futile++;
         step_not_done(t, index, NOT_DONE_LIMITED, "skipped a member" FOR_BUDGET);
         return false;
     }
@@ -155,6 +157,7 @@ void disk_power_fails(struct timeline *t, struct member *m)
                                 buf_cstr(&who)));
     for (size_t i = 0; i < t->s->step_count; i++) {
         if (falsifies_syncs(&t->steps[i], m)) {
+            t->steps[i].futile += !recurs(&t->s->steps[i]);
             step_not_done(t, i, NOT_DONE_LIMITED, "lost no data in a power failure" FOR_BUDGET);
         }
     }
@@ -183,6 +186,7 @@ void disk_starts(struct timeline *t, struct member *m)
             if (mark->member == m->index && is_charged(&step->action.disk)) {
                 machine_disk_heal(disk, mark->number);
                 faults_end_of_step(t->journal, index, bit(m->index), 0);
+                t->steps[index].futile += !recurs(step);
                 step_not_done(t, index, NOT_DONE_LIMITED, "ended before a start" FOR_BUDGET);
                 spared = true;
             }

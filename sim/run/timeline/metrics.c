@@ -129,7 +129,7 @@ void metrics_begin(struct timeline *t)
     }
     if (t->s->tls == TLS_ALL) {
         journal_not_done(t->journal, NOT_DONE_DROPPED, t->s->probe.at.line,
-                         "`metrics` are not read where clients need TLS");
+                         "`metrics` are not read where clients need TLS; remove that probe");
         return;
     }
     for (size_t i = 0; i < t->member_count; i++) {

@@ -19,10 +19,13 @@ struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_k
     const bool may_skip = step_is_optional(step) ||
                           (step->drawn && !(step->is_asked && step->action.kind == ACTION_CALL));
     kind = kind == NOT_DONE_SKIPPED && may_skip ? NOT_DONE_LIMITED : kind;
-    struct not_done *entry = journal_not_done(
+    t->steps[index].futile += kind == NOT_DONE_NO_EFFECT;
+    /* Whether the step is a gap is decided over all of its firings. */
+    struct not_done *entry = journal_not_done_as(
         t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,
         text_printf(t->journal->mem, "%s\"%s\" %s", step->is_literal ? "the requested step " : "",
-                    scenario_step_title(t->s, index, &title), why));
+                    scenario_step_title(t->s, index, &title), why),
+        true);
     buf_fini(&title);
     return entry;
 }

@@ -85,8 +85,10 @@ void reaches_end(struct timeline *t)
         const enum reach result = is_too_early ? REACH_UNCHECKED : t->reaches[i];
         journal->reach = MAX(journal->reach, result);
         if (result == REACH_MISSED) {
-            journal_not_done(journal, NOT_DONE_UNREACHED, reach->at.line,
-                             text_printf(journal->mem, "never seen: %s", reach->text));
+            /* A failure that has ended the timeline early explains the miss. */
+            journal_not_done_as(journal, NOT_DONE_UNREACHED, reach->at.line,
+                                text_printf(journal->mem, "never seen: %s", reach->text),
+                                reach->may_be_missed || journal->timeline_incomplete);
         }
     }
 }

@@ -106,7 +106,7 @@ struct run_result {
     char *goals;            /* as goals_pack writes them; NULL: unknown */
     char *holdings;         /* likewise for holdings_pack */
     char *difference;       /* likewise for difference_pack */
-    char *misses;           /* likewise for misses_pack */
+    char *misses;           /* likewise for gaps_pack */
     bool has_missed;        /* see run_has_missed */
     char *last_lines;       /* see stopped_commands_pack */
     struct buf cases;       /* see cases_pack */

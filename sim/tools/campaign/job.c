@@ -257,7 +257,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     difference_pack(run_journal(run), &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
-    misses_pack(c, job->part, run, &reason);
+    gaps_pack(run_journal(run), &reason);
     add_text(out, buf_cstr(&reason));
     buf_add_u8(out, run_has_missed(c, job->part, run));
     buf_clear(&reason);

@@ -10,14 +10,13 @@
 #include "runner/misses.h"
 #include "runner/moments.h"
 #include "scenario/recording.h"
-#include "shipped/shipped.h"
 
 #define INDENT 5
 
 /* One run ---------------------------------------------------------------------------------------*/
 
-/* In a shipped scenario or a recording, one effective fault is enough: users cannot edit the
- * former, and most random faults of the latter are unrelated to its failure. */
+/* In a recording of random faults one that takes effect is enough, because most of them are
+ * unrelated to its failure. */
 bool run_has_missed(const struct campaign *c, size_t part, const struct run *run)
 {
     const struct scenario *s = c->parts.items[part].s;
@@ -35,36 +34,7 @@ bool run_has_missed(const struct campaign *c, size_t part, const struct run *run
     }
     const bool has_random_steps =
         scenario_is_whole_recording(s) || (is_recording && scenario_has_nemesis(s));
-    return misses.has[MISS_STEP] && !has_random_steps && !shipped_contains(s->path);
-}
-
-static bool judges_misses(const struct campaign *c)
-{
-    return c->options.test != NULL && c->options.checks_gaps && c->tabled.count == 0;
-}
-
-void misses_pack(const struct campaign *c, size_t part, const struct run *run, struct buf *out)
-{
-    const struct scenario *s = c->parts.items[part].s;
-    if (c->options.checks_gaps) {
-        gaps_pack(run_journal(run), out);
-    }
-    if (!judges_misses(c) || shipped_contains(s->path)) {
-        return;
-    }
-    const struct run_misses misses = run_misses(run);
-    const bool is_whole = scenario_is_whole_recording(s);
-    const bool needs_all = (s->from.fails != NULL && !is_whole) || gaps_are_pooled(s);
-    const bool is_incomplete = misses.has[MISS_EVENT] || (needs_all && misses.list.count > 0) ||
-                               (is_whole && misses.lacks_all_faults);
-    if (is_incomplete) {
-        out->ptr[0] = '-';
-    }
-    ARRAY_EACH (miss, misses.list) {
-        if (miss->kind != MISS_STEP || !is_whole || misses.lacks_all_faults) {
-            buf_printf(out, "%d %s\n", miss->line, miss->text);
-        }
-    }
+    return misses.has[MISS_STEP] && !has_random_steps;
 }
 
 /* Sums ------------------------------------------------------------------------------------------*/
@@ -86,10 +56,14 @@ static struct part *first_of_sweep(const struct campaign *c, size_t index)
 
 void misses_add(struct campaign *c, size_t part, const struct run_result *result, bool has_failed)
 {
-    if (result->misses != NULL && *result->misses != '\0') {
-        /* A failure may be one that the baseline has too, and then decides nothing. */
-        gap_sums_add(&first_of_sweep(c, part)->misses, slice_str(result->misses),
-                     has_failed && !c->options.has_baseline, c->mem);
+    if (result->misses != NULL) {
+        /* A failure may be one that the baseline has too, and then decides nothing. A reproducer
+         * that shows its bug has done its job. */
+        const bool is_decided =
+            (has_failed && !c->options.has_baseline) ||
+            (verdict_fails(result->sum.verdict) && known_covers(c, part, &result->sum, false));
+        gap_sums_add(&first_of_sweep(c, part)->misses, slice_str(result->misses), is_decided,
+                     c->mem);
     }
 }
 
@@ -150,7 +124,7 @@ void misses_tell(const struct campaign *c, struct buf *out)
 void misses_json(const struct campaign *c, struct json *j)
 {
     struct buf text = {.mem = c->mem};
-    if (!c->options.checks_gaps || c->options.shards == 1) {
+    if (c->options.shards == 1) {
         return;
     }
     json_key_array(j, "untested_in_shard");
@@ -172,7 +146,7 @@ void misses_json(const struct campaign *c, struct json *j)
 int misses_save(const struct campaign *c)
 {
     ARRAY(struct resultdb_miss) rows = {0};
-    if (!c->options.checks_gaps || c->options.shards == 1) {
+    if (c->options.shards == 1) {
         return 0;
     }
     ARRAY_EACH (part, c->parts) {

@@ -1,9 +1,5 @@
-/* Counts what runs have missed of their scenarios' situations (runner/misses.h).
- *
- * Under `quorate test`, a scenario of the user is a gap if a fault that is not optional took
- * effect in no run, or if no run saw all events of `reaches`. A shrunk file needs one run with all
- * of that, because its failure needed it together. The cases of a sweep count as one scenario. A
- * shard leaves its counts to `merge`. */
+/* Adds up the gaps of each case over its runs (journal/warning_verdict.h). A shard leaves its
+ * counts to `merge`. */
 #ifndef CAMPAIGN_MISSES_H
 #define CAMPAIGN_MISSES_H
 
@@ -15,8 +11,6 @@ struct run_result;
 
 /* In a worker: true if the run of this part, or of a recording of it, is no evidence of a fix. */
 bool run_has_missed(const struct campaign *c, size_t part, const struct run *run);
-/* In a worker: appends a text for misses_add. */
-void misses_pack(const struct campaign *c, size_t part, const struct run *run, struct buf *out);
 /* A run with a failure that counts has missed nothing, because it decides the test anyway. */
 void misses_add(struct campaign *c, size_t part, const struct run_result *result, bool has_failed);
 /* To be called after the last run. Adds the gaps. */

@@ -57,6 +57,7 @@ SAMPLES = {
     "pods": ["{domain: etcd.test}"],
     "localhost": ["true | apps: {w: {}}"],
     "outcome": ["applications | apps: {w: {}}"],
+    "optional-flags": ["[self-check]"],
     "known-stalls": ["warn"],
     "settle": ["none", "1ms"],
     "audit": ["full", "one-voter", "none"],

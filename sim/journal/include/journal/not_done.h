@@ -10,15 +10,15 @@
 struct journal;
 
 enum not_done_kind {
-    NOT_DONE_DROPPED,     /* a flag or setting that the server or platform lacks */
+    NOT_DONE_DROPPED,     /* a gap: a flag, setting or fault that the platform lacks */
     NOT_DONE_REPLACED,    /* an address or path of a configuration, for which a run has its own */
-    NOT_DONE_NOT_DRAWN,   /* random faults that the platform lacks */
+    NOT_DONE_NOT_DRAWN,   /* a random fault that a seed has picked in vain */
     NOT_DONE_RENAMED,     /* a flag that the server got in another spelling */
     NOT_DONE_LIMITED,     /* held back by a limit that the manual describes, as the disk budget */
     NOT_DONE_NO_MEMBER,   /* a fault that matched no member */
     NOT_DONE_NO_EFFECT,   /* a fault that was in force and never struck */
     NOT_DONE_OTHER_LINKS, /* a network fault whose words suggest other links than it has hit */
-    NOT_DONE_UNREACHED,   /* an event of `reaches` that has not happened */
+    NOT_DONE_UNREACHED,   /* a gap: an event of `reaches` that has not happened */
     NOT_DONE_SKIPPED      /* any other written step; it makes the run undecided */
 };
 
@@ -33,9 +33,13 @@ struct not_done {
 
 /* Adds an entry and its caveat; equal ones are counted. The text is copied. It says in one line
  * what was not done and why, without times or IDs, because campaigns count the runs with equal
- * texts. The result is valid until the next entry. */
+ * texts. That of NOT_DONE_DROPPED also says what to change. The result is valid until the next
+ * entry. */
 struct not_done *journal_not_done(struct journal *journal, enum not_done_kind kind, int line,
                                   const char *text);
+/* Likewise, but if the user's input has made it optional, the caveat is no gap. */
+struct not_done *journal_not_done_as(struct journal *journal, enum not_done_kind kind, int line,
+                                     const char *text, bool is_optional);
 /* Adds entries for the keys and lines of --config-file that members do not get. */
 void journal_omit_keys(struct journal *journal, struct text_list keys);
 /* Returns the texts of all entries, each in a line. */

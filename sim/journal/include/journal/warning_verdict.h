@@ -31,6 +31,9 @@ void journal_conclude(struct journal *journal);
  * missed an event of `reaches`. In a shrunk file and in a sweep every gap makes it so, because they
  * need one run in which all happens together. */
 void gaps_pack(const struct journal *journal, struct buf *out);
+/* Likewise for the lines of `sometimes`, the assertions and the evidence that the run lacks. All
+ * cases of a file share these, so a run that stands alone has such gaps only if it is no case. */
+void gaps_pack_goals(const struct journal *journal, struct buf *out);
 /* True for the cases whose runs share one gap_sums with the other such cases of their file and
  * series: the points of a sweep, of which the last may lie beyond the operation that it hits. */
 bool gaps_are_pooled(const struct scenario *s);

@@ -35,7 +35,8 @@ struct caveat {
 /* True for the kinds that outputs show in the list of what was not done. */
 static inline bool caveat_is_not_done(enum caveat_kind kind)
 {
-    return kind == CAVEAT_NOT_DONE || kind == CAVEAT_NO_MEMBER;
+    return kind == CAVEAT_NOT_DONE || kind == CAVEAT_NO_MEMBER || kind == CAVEAT_DROPPED ||
+           kind == CAVEAT_NOT_REACHED;
 }
 
 /* True for the kinds by which the real machine has distorted the run's metrics. Even the shortest

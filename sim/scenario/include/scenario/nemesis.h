@@ -160,8 +160,9 @@ struct walk_spec {
 
 /* The keys of `nemesis` that apply to all kinds of faults. */
 struct nemesis_plan {
-    int64_t calm_ns; /* the last part of the timeline, in which no fault begins */
-    bool subsets;    /* each seed uses only some kinds, variants and aims, at a pace of its own */
+    int64_t calm_ns;  /* the last part of the timeline, in which no fault begins */
+    bool is_optional; /* a run needs none of the faults */
+    bool subsets;     /* each seed uses only some kinds, variants and aims, at a pace of its own */
 };
 
 enum failpoint_kind {

@@ -20,6 +20,8 @@ struct reach_spec {
     enum reach_moment moment;
     size_t step;
     struct point after; /* events count from then on */
+    bool may_be_missed; /* `optional: true` */
+    bool may_be_hidden; /* that, or `optional: if-hidden` */
     bool has_before;
     struct point before;
 };

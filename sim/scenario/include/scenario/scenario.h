@@ -255,6 +255,7 @@ struct scenario {
     bool splits_logins;         /* each process that changes a server is a command of its own */
     bool grades_applications;   /* `outcome: applications` */
     bool warns_of_known_stalls; /* `known-stalls: warn` */
+    struct text_list optional_flags; /* the names of those that a server may lack */
     bool settle;
     int64_t settle_ns;
     enum audit_level audit;
@@ -362,5 +363,7 @@ bool scenario_compare(const struct compare *c, int64_t value);
 void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, struct buf *out);
 /* True if the seed chooses faults, flags or the number of members. */
 bool scenario_draws_faults(const struct scenario *s);
+/* True if `optional-flags` has the name, with or without etcd's prefix "experimental-". */
+bool scenario_flag_is_optional(const struct scenario *s, const char *name);
 
 #endif

@@ -1,0 +1,57 @@
+#include "shared_gaps.h"
+
+#include "base/each.h"
+#include "base/text.h"
+
+#define INDENT 2
+#define WIDTH  100
+
+static struct gap_sums *sums_of(struct shared_gaps *gaps, struct gap_pool wanted, struct mem *mem)
+{
+    for (size_t i = 0; i < gaps->list.count; i++) {
+        struct gap_pool *it = &gaps->list.items[i];
+        if (it->has_goals == wanted.has_goals && it->series == wanted.series &&
+            it->target == wanted.target) {
+            return &it->sums;
+        }
+    }
+    struct gap_pool *added = ARRAY_PUSH(mem, gaps->list);
+    *added = wanted;
+    return &added->sums;
+}
+
+void shared_gaps_add(struct shared_gaps *gaps, const struct journal *journal, struct mem *mem)
+{
+    const struct target *target = journal->options.target;
+    const bool is_decided = journal_worst_failure(journal) != NULL || journal->cut_short;
+    struct buf packed = {.mem = mem};
+    if (!journal->options.stands_alone) {
+        const struct gap_pool sweep = {.series = journal->given->sweep.series, .target = target};
+        gaps_pack(journal, &packed);
+        gap_sums_add(sums_of(gaps, sweep, mem), buf_slice(&packed), is_decided, mem);
+    }
+    if (journal->given->case_name != NULL) {
+        const struct gap_pool goals = {.has_goals = true, .target = target};
+        buf_clear(&packed);
+        gaps_pack_goals(journal, &packed);
+        gap_sums_add(sums_of(gaps, goals, mem), buf_slice(&packed), is_decided, mem);
+    }
+    buf_fini(&packed);
+}
+
+enum verdict shared_gaps_verdict(const struct shared_gaps *gaps, struct buf *out)
+{
+    enum verdict verdict = VERDICT_PASS;
+    struct buf text = {.mem = out->mem};
+    ARRAY_EACH (it, gaps->list) {
+        if (gap_sums_verdict(&it->sums) != VERDICT_PASS) {
+            verdict = VERDICT_UNDECIDED;
+            buf_clear(&text);
+            buf_add_str(&text, "NOT TESTED  each case has a gap:\n");
+            gap_sums_write(&it->sums, &text);
+            text_wrap(out, buf_cstr(&text), INDENT, WIDTH - INDENT);
+        }
+    }
+    buf_fini(&text);
+    return verdict;
+}

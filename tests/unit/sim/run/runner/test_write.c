@@ -141,7 +141,7 @@ static void test_written_steps_and_expectations_are_kept(void **state)
         "  - {at: 1s, ctl: 'put \"a b\" 1', expect: ok}\n"
         "  - {crash: leader, for: 1s, as: cut}\n"
         "  - {when: leader != none and stable(1s), within: 5s}\n"
-        "  - repeat: {times: 2, steps: [{after: 100ms, partition: b -> c, for: 300ms, as: p}]}\n"
+        "  - repeat: {times: 2, steps: [{after: 130ms, partition: b -> c, for: 300ms, as: p}]}\n"
         "  - {link: 'a, b -> c', loss: 0.5%, as: slow}\n"
         "  - {after: slow + 500ms, heal: slow}\n"
         "expect:\n  - {during: 0s .. cut, writes: must}\n  - {at: end, voters: 3}\n";

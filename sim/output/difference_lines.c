@@ -9,6 +9,7 @@
 #include "figures/labels.h"
 #include "journal/endpoints.h"
 #include "journal/member_sets.h"
+#include "output/difference.h"
 
 #define NAMES_SHOWN   5  /* of keys, backups and defaults */
 #define NAME_COLUMNS  60 /* of a key or a path */

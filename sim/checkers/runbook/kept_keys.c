@@ -45,7 +45,8 @@ static struct map present_puts(struct mem *mem, const struct database_content *c
 {
     struct map puts;
     map_init(&puts, mem);
-    ARRAY_EACH (put, content->puts) {
+    for (size_t i = 0; i < content->puts.count; i++) {
+        struct stored_put *put = &content->puts.items[i];
         if (put->key != NULL) {
             map_put(&puts, put->key_hash, put);
         }

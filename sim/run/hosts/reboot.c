@@ -2,6 +2,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "unit.h"
 
 struct host *reboot_host(const struct hosts *hosts, size_t member)

@@ -8,7 +8,7 @@ quorate_tests(LIBS rules base PkgConfig::SQLITE
               REAL limits UNSANITIZED limits evidence recovery self_check)
 target_sources(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd/progress.c ${CMAKE_SOURCE_DIR}/sim/cmd/file.c)
 target_include_directories(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd)
-target_link_libraries(unit.sim.cmd.progress PRIVATE messages runner)
+target_link_libraries(unit.sim.cmd.progress PRIVATE messages runner secrets)
 if(NOT QUORATE_NATIVE)
     # Their programs run in the simulator.
     set_tests_properties(unit.sim.cmd.applications unit.sim.cmd.baseline unit.sim.cmd.open_failures unit.sim.cmd.stores

@@ -1,6 +1,7 @@
 version: 2
 scenario: etcd-backup-never-ends
 on: sim:etcd
+needs: {platform: sim:etcd}
 about: |
   A read of the database fails during a backup. The Snapshot RPC discards that error. It then sends empty chunks in an
   endless loop, because the number of bytes sent never reaches the size of the database.

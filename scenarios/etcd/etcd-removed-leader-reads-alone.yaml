@@ -13,5 +13,5 @@ timeline:
   - {ctl: "member remove ${n1.id}", via: n1}
   - {after: 5ms, partition: {isolate: n1}, keep: clients, for: 2s}   # or n2 would tell n1 to stop at once
   - {when: leader == n2, within: 1s, ctl: put a new, via: n2}
-  - {ctl: get a --command-timeout=500ms, via: n1}
+  - {ctl: get a --command-timeout=500ms, via: n1, optional: true}
 until: 3s

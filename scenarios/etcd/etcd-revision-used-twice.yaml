@@ -1,6 +1,7 @@
 version: 2
 scenario: etcd-revision-used-twice
 on: sim:etcd
+needs: {platform: sim:etcd}
 about: |
   A compaction removes the tombstone that has the newest revision, and the member is killed before it
   records that the compaction has ended. After the restart it uses that revision again. etcd issue

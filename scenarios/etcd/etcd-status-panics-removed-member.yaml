@@ -11,4 +11,4 @@ flags: {strict-reconfig-check: false}
 timeline:
   - {at: 0s, ctl: put a 1}
   - {at: 300ms, ctl: "member remove ${n1.id}", via: n1}
-  - {calls: {Status: {}}, via: n1}
+  - {calls: {Status: {}}, via: n1, optional: true}

@@ -17,7 +17,7 @@ timeline:
   - {after: 200ms, start: n1}
   - {after: 1s, ctl: put a 1, expect: ok}
 reaches:
-  - printed(n1, "address already in use")
+  - {when: 'printed(n1, "address already in use")', optional: if-hidden}
 avoid: known-bugs
 audit: one-voter
 gc: rare

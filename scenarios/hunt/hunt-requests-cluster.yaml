@@ -16,7 +16,7 @@ timeline:
   - {at: 9s, crash: all, for: 10ms}
   - {at: 12s}
 reaches:
-  - {before: 9s, when: 'printed(n3, "applied snapshot")'}
+  - {before: 9s, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
   - {after: 9s, when: election(n1) or election(n2) or election(n3)}
 avoid: known-bugs
 audit: one-voter

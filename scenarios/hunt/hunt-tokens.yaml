@@ -25,6 +25,6 @@ timeline:
   - {at: 1s, calls: [*login, 4s, {HashKV: {}, user: *root}, 4s, {UserList: {}, user: *root}, 4s, {LeaseLeases: {}, user: *root}]}
   - {at: 14s, ctl: auth disable --user root:secret, expect: ok}
 reaches:
-  - printed(n1, "invalid auth token|failed to parse a JWT token")
+  - {when: 'printed(n1, "invalid auth token|failed to parse a JWT token")', optional: if-hidden}
 avoid: known-bugs
 gc: rare

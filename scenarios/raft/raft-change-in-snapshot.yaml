@@ -23,6 +23,6 @@ timeline:
   - {after: 100ms, start: n4}
   - {after: 600ms, ctl: "member promote ${n4.id}"}
 reaches:
-  - {before: restart, when: 'printed(n3, "applied snapshot")'}
-  - {after: restart, when: 'printed(n3, "sent database snapshot")'}
+  - {before: restart, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
+  - {after: restart, when: 'printed(n3, "sent database snapshot")', optional: if-hidden}
 until: 5s

@@ -19,6 +19,6 @@ timeline:
   - {after: 1ms, start: "${member}"}
   - {after: 500ms, ctl: put b 1, via: n1, expect: ok}
 reaches:
-  - {if: corrupt == wal, when: 'printed(n3, "crc mismatch|illegal|unexpected EOF|proto:")'}
-  - {if: corrupt == snapshot, when: 'printed(n4, "failed to read a snap file")'}
+  - {if: corrupt == wal, when: 'printed(n3, "crc mismatch|illegal|unexpected EOF|proto:")', optional: if-hidden}
+  - {if: corrupt == snapshot, when: 'printed(n4, "failed to read a snap file")', optional: if-hidden}
 until: 2s

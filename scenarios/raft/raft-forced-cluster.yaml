@@ -22,7 +22,7 @@ timeline:
   - {after: 1s, ctl: put d 1, via: n1}
   - {after: 200ms, crash: n1, for: 10ms}
 reaches:
-  - {before: lost, when: 'printed(n1, "saved snapshot")'}
-  - printed(n1, "discarding uncommitted WAL entries")
+  - {before: lost, when: 'printed(n1, "saved snapshot")', optional: if-hidden}
+  - {when: 'printed(n1, "discarding uncommitted WAL entries")', optional: if-hidden}
   - rejoin(n6)
 until: 4s

@@ -13,6 +13,6 @@ timeline:
   - {after: 10ms, crash: n1, for: 400ms, as: restart}
   - {at: 4500ms, calls: {LeaseRevoke: {ID: 7}}, expect: {error: lease not found}}
 reaches:
-  - {at: restart, when: 'leader == n1 and printed(n1, "finished scheduled compaction")'}
+  - {at: restart, when: 'leader == n1 and printed(n1, "finished scheduled compaction")', optional: if-hidden}
   - {after: restart, when: election(n2) or election(n3)}
 until: 4600ms

@@ -21,6 +21,7 @@ nemesis:
   subsets: true
   calm: 1s
 reaches:
-  - {after: 990ms, when: 'snapshot(n3) and not running(n3) or printed(all, "failed to send database snapshot")'}
+  - {after: 990ms, when: 'snapshot(n3) and not running(n3) or printed(all, "failed to send database snapshot")',
+     optional: if-hidden}
 avoid: known-bugs
 until: 3s

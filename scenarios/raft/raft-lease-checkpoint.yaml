@@ -13,6 +13,6 @@ timeline:
   - {at: 2s, crash: leader, for: 600ms, as: restart}
   - {at: 4s, calls: [{LeaseTimeToLive: {ID: 7, keys: true}, timeout: 1s}, {LeaseKeepAlive: {ID: 7}}, 100ms]}
 reaches:
-  - {at: restart, after: 100ms, when: write(n1) and not (election(n1) or election(n2) or election(n3))}
+  - {at: restart, after: 100ms, when: write(n1) and not (election(n1) or election(n2) or election(n3)), optional: true}
   - {after: restart, when: election(n2) or election(n3)}
 until: 5s

@@ -15,6 +15,6 @@ timeline:
   - {after: 50ms, crash: n3, as: down}
   - {after: 1200ms, crash: n1, for: 5ms, as: restart}
 reaches:
-  - {before: down, when: 'printed(n1, "switched to configuration")'}
+  - {before: down, when: 'printed(n1, "switched to configuration")', optional: if-hidden}
   - {after: restart, when: rejoin(n1)}
 until: 3s

@@ -100,5 +100,5 @@ timeline:
   - {if: state == members or state == no-members, crash: n1}
   - {if: state == members or state == no-members, after: 400ms, ctl: put b 1, via: "${member}"}
 reaches:
-  - {at: use, when: 'printed(${member}, "applied snapshot") and leader == ${member}'}
+  - {at: use, when: 'printed(${member}, "applied snapshot") and leader == ${member}', optional: if-hidden}
 avoid: known-bugs

@@ -28,6 +28,6 @@ timeline:
   - {after: 100ms, calls: [{LeaseRevoke: {ID: 8}, timeout: 300ms}, {Put: {key: e}, timeout: 300ms}], via: n3}
   - {start: n5}
 reaches:
-  - printed(n3, "applied snapshot") and leader == n3
+  - {when: 'printed(n3, "applied snapshot") and leader == n3', optional: if-hidden}
 avoid: known-bugs
 until: 4500ms

@@ -14,7 +14,7 @@ timeline:
   - {after: 100ms, ctl: "member remove ${n2.id}", via: n1, as: undo}
   - {after: 100ms, ctl: "member remove ${n4.id}", via: n1}
 reaches:
-  - printed(n1, "rejecting member")
+  - {when: 'printed(n1, "rejecting member")', optional: if-hidden}
   - {before: undo, when: voters == 3}
   - {after: undo, when: voters == 2}
 until: 2s

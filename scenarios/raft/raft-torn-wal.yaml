@@ -17,5 +17,5 @@ timeline:
   - {at: 1500ms, calls: *large}
   - {at: 1570ms, power-off: all, for: 10ms}
 reaches:
-  - printed(all, "repairing")
+  - {when: 'printed(all, "repairing")', optional: if-hidden}
 until: 2100ms

@@ -1,6 +1,7 @@
 version: 2
 scenario: avoid-revision-used-twice
 on: sim:etcd
+needs: {platform: sim:etcd}
 about: Compact below the newest revision.
 members: [n1]
 timeline:

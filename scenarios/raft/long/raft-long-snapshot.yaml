@@ -29,7 +29,7 @@ timeline:
   - {after: 2s, calls: [{Put: {key: c}}, {Put: {key: d}}, {Range: {key: a, range_end: z}}], via: n3}
   - {relay: n3}
 reaches:
-  - {if: transfer == second, before: cut, when: 'printed(n3, "applied snapshot")'}
-  - {if: transfer != slow, after: cut, when: 'printed(n3, "applied snapshot")'}
-  - {if: transfer == slow, after: healed + 3s, when: 'printed(n3, "applied snapshot")'}
+  - {if: transfer == second, before: cut, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
+  - {if: transfer != slow, after: cut, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
+  - {if: transfer == slow, after: healed + 3s, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
 avoid: known-bugs

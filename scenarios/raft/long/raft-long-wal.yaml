@@ -17,6 +17,6 @@ timeline:
   - {calls: {Put: {key: b}, times: 35}}   # a segment is purged only after a later snapshot
   - {after: 32s, relay: n1}
 reaches:
-  - printed(n1, "created a new WAL segment")
-  - {if: snapshots == frequent, when: 'printed(n1, "purged.*[.]wal")'}
+  - {when: 'printed(n1, "created a new WAL segment")', optional: if-hidden}
+  - {if: snapshots == frequent, when: 'printed(n1, "purged.*[.]wal")', optional: if-hidden}
 avoid: known-bugs

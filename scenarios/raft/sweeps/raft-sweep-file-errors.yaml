@@ -1,6 +1,7 @@
 version: 2
 scenario: raft-sweep-file-errors
 on: sim:etcd
+needs: {platform: sim:etcd}
 about: |
   Each file operation fails in turn while the only member defragments, takes a snapshot or sends a backup; in
   `broken`, the cleanup fails too. The member may report the error or exit. It then repeats the work, loses power, and

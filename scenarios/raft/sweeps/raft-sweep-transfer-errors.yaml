@@ -1,6 +1,7 @@
 version: 2
 scenario: raft-sweep-transfer-errors
 on: sim:etcd
+needs: {platform: sim:etcd}
 about: |
   Each file operation fails in turn while the leader sends a snapshot, or a follower receives and installs it. The
   member may report the error or exit. After a power failure the follower has to carry writes between two bare quorums.

@@ -12,7 +12,7 @@ timeline:
   - {at: 500ms, transfer: n1}
   - {after: 1s, crash: n3, for: 2s, until-recovered: true, as: down}
   - {after: 10ms, ctl: "move-leader ${n3.id} --command-timeout=1s", as: first}
-  - {after: down.end + 2s, link: other-members -> n2, hang: true, for: 1s, until-recovered: true, as: deaf}
+  - {after: down.end + 2s, link: other-members -> n2, hang: true, for: 1500ms, until-recovered: true, as: deaf}
   - {after: 10ms, ctl: "move-leader ${n2.id} --command-timeout=1s", as: second}
   - {after: deaf.end + 2s}
 reaches:

@@ -153,10 +153,19 @@ class Files(Case):
         self.fails("sleep 3; save 3", "runbook/backup", "was acknowledged before", "s.yaml")
 
 
+# The copies have different ages; that of n3 is the newest.
+COPIES = """sleep 1; for k in 1 2 3; do stop $k; ssh n$k "cp -a $data /var/backups/c; systemctl start etcd"; done
+    sleep 2; stop 1 2 3; for k in 1 2 3; do ssh n$k "rm -r $data; mv /var/backups/c $data"; done
+"""
+
+
 class Copies(Case):
     def test_copies_of_stopped_members_can_be_restored(self):
-        self.passes("""sleep 1; for k in 1 2 3; do stop $k; ssh n$k "cp -a $data /var/backups/c; systemctl start etcd"; done
-            sleep 2; stop 1 2 3; for k in 1 2 3; do ssh n$k "rm -r $data; mv /var/backups/c $data"; done; start 1 2 3""")
+        self.passes(COPIES + "start 2 3; sleep 3; start 1")
+
+    def test_members_diverge_if_older_copies_elect_a_leader(self):
+        """n3 keeps the committed entries of its newer copy, in whose place the others have written their own."""
+        self.table(FUNCTIONS + COPIES + "start 1 2; sleep 3; start 3", "--faults=none", code=UNSAFE)
 
     def test_a_move_that_copies_before_the_stop_loses_writes(self):
         self.fails("""sleep 1; ssh n1 "cp -a $data $data.2; echo ETCD_DATA_DIR=$data.2 >>/etc/default/etcd"

@@ -5,6 +5,7 @@ about: |
   lost its votes and the entries it acknowledged, so it must not take part as if nothing had happened.
 members: [n1, n2, n3]
 leader: n1
+flags: {logger: zap}
 timeline:
   - {at: 2s, partition: [[n1, n3], [n2]], keep: clients, as: lag}     # n2 misses what n1 and n3 commit
   - {at: 3s, ctl: put x new, via: n1, expect: ok, as: acked}

@@ -9,7 +9,7 @@ vary:
   list:
     log: {count: 100000}
     snapshot: {count: 10}
-flags: {snapshot-count: "${count}", experimental-snapshot-catchup-entries: 5, wal-segment-bytes: 4096}
+flags: {logger: zap, snapshot-count: "${count}", experimental-snapshot-catchup-entries: 5, wal-segment-bytes: 4096}
 probe: {put: 50ms}
 timeline:
   - {at: 1s, ctl: "member add n4 --peer-urls=${n4.peer}", expect: ok}

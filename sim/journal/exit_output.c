@@ -474,8 +474,8 @@ bool last_words_are_deliberate(struct slice printed, int code)
 
 struct slice last_words_error(struct slice printed)
 {
-    /* etcd 3.4 prints a hint after its error about flags. */
-    static const char *const levels[] = {"\"level\":\"error\"", "\"level\":\"fatal\"",
+    /* The default log of etcd 3.4 has the level C, and a hint after its error about flags. */
+    static const char *const levels[] = {"\"level\":\"error\"", "\"level\":\"fatal\"", " C | ",
                                          "etcdmain: error verifying flags", NULL};
     /* A member logs these and goes on, also while it ends for an earlier error. */
     static const char *const of_peers[] = {"permanently removed", "request sent was ignored",

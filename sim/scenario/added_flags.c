@@ -68,9 +68,20 @@ static bool is_set_by_scenario(const struct scenario *s, enum added_flag flag)
     return is_set || has_flag(&s->flags, flag);
 }
 
+bool scenario_expects_log(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (s->steps[i].expect.logs.count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_passed(const struct target *target, const struct scenario *s, enum added_flag flag)
 {
-    const bool is_needed = (flag == ADDED_LOGGER && target->etcd) ||
+    const bool has_default_logger = s != NULL && scenario_expects_log(s);
+    const bool is_needed = (flag == ADDED_LOGGER && target->etcd && !has_default_logger) ||
                            (flag == ADDED_BCRYPT_COST && s != NULL && s->audit == AUDIT_FULL);
     return is_needed && !has_flag(&target->flags, flag) &&
            (s == NULL || !is_set_by_scenario(s, flag));

@@ -73,7 +73,8 @@ static void add_server_args(struct command_line *c, const struct task_start *sta
 {
     const struct target *target = start->server != NULL ? start->server : c->p->options.target;
     size_t count = 0;
-    const char **args = target_arguments(target, start->args, start->arg_count, c->mem, &count);
+    const char **args = target_arguments(target, start->args, start->arg_count,
+                                         start->has_default_logger, c->mem, &count);
     *ARRAY_PUSH(c->mem, c->args) = target->path;
     for (size_t i = 1; i < count; i++) {
         struct slice value = slice_str(args[i]);

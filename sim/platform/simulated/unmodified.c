@@ -278,15 +278,16 @@ static void set_wal_segment_size(struct simulated_task *t, const struct target *
 }
 
 static bool start_member(struct simulated_task *t, const struct target *server,
-                         enum flag_source source, const struct node_start *built_in)
+                         const struct task_start *given, const struct node_start *built_in)
 {
     struct simulated *sim = simulated_of(&t->task);
     struct node_start start = *built_in;
-    const char **args = target_arguments(server, built_in->args, built_in->arg_count,
-                                         sim->platform.mem, &start.arg_count);
+    const char **args =
+        target_arguments(server, built_in->args, built_in->arg_count, given->has_default_logger,
+                         sim->platform.mem, &start.arg_count);
     start.args = args;
-    if (source != FLAGS_IN_ARGUMENTS) {
-        move_flags(t, source, &start);
+    if (given->flag_source != FLAGS_IN_ARGUMENTS) {
+        move_flags(t, given->flag_source, &start);
     }
     start.observer = NULL;
     start.ended = on_program_ended;
@@ -393,7 +394,7 @@ bool unmodified_start(struct simulated_task *t, const struct task_start *start,
         t->polled.epoch = start->epoch;
         t->polled.listed = start->listed;
         return start->exact_args != NULL ? start_exactly(t, server, start, node)
-                                         : start_member(t, server, start->flag_source, node);
+                                         : start_member(t, server, start, node);
     }
     t->observer = start->observer;
     t->relay = (struct observer){.event = relay_event, .call = relay_call};

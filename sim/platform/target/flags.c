@@ -168,12 +168,13 @@ bool target_renames(const struct target *target, const struct flag *flag, struct
 }
 
 const char **target_arguments(const struct target *target, const char *const *args,
-                              size_t arg_count, struct mem *mem, size_t *count)
+                              size_t arg_count, bool has_default_logger, struct mem *mem,
+                              size_t *count)
 {
     const char **own = mem_zalloc(mem, arg_count + 2, sizeof(own[0]));
     *count = 0;
     own[(*count)++] = kind_of(target);
-    if (target->etcd) {
+    if (target->etcd && !has_default_logger) {
         /* See scenario/added_flags.h. A later flag overrides it. */
         own[(*count)++] = "--logger=zap";
     }

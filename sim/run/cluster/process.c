@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "journal/fault_ends.h"
 #include "journal/incident.h"
+#include "scenario/added_flags.h"
 #include "scripted.h"
 
 const char *flag_of_variable(struct mem *mem, const char *variable)
@@ -177,16 +178,27 @@ static void on_ended(struct task *node, void *data)
     }
 }
 
+static void read_log(struct member *m, struct slice text)
+{
+    const struct system *system = m->cluster->journal->system;
+    struct buf structured = {.mem = m->cluster->mem};
+    if (system->structured_log != NULL) {
+        text = system->structured_log(text, &structured);
+    }
+    if (system->member_logged != NULL) {
+        system->member_logged(m->cluster->journal, m->index, text);
+    }
+    member_logged(m, text);
+    buf_fini(&structured);
+}
+
 static void on_logged(struct task *node, struct slice text, void *data)
 {
     struct member *m = data;
     (void)node;
-    if (m->cluster->journal->system->member_logged != NULL) {
-        m->cluster->journal->system->member_logged(m->cluster->journal, m->index, text);
-    }
     recent_output_add(&m->recent, text.len, cluster_now(m->cluster));
     races_note_log(m->cluster->journal, m->index, text);
-    member_logged(m, text);
+    read_log(m, text);
     if (m->cluster->logged != NULL && !m->cluster->detached) {
         m->cluster->logged(m->cluster, m, text);
     }
@@ -266,6 +278,7 @@ bool member_run(struct member *m, const struct flag_list *flags, struct task_sta
     const char *members = flag_value_or(flags, "initial-cluster", "");
     prepare(m, flags);
     start.server = server;
+    start.has_default_logger = scenario_expects_log(journal->s);
     start.epoch = &m->view->epoch;
     start.observer = &m->observer;
     start.message = member_message;

@@ -1,3 +1,4 @@
+#include "scenario/added_flags.h"
 #include "scripted.h"
 
 #include "base/text.h"
@@ -57,8 +58,9 @@ struct flag_list member_initial_variables(const struct member *m)
         }
     }
     flags.count = count;
-    const char **args = target_arguments(m->cluster->journal->options.target,
-                                         flags_as_arguments(&flags, mem), count + 1, mem, &count);
+    const char **args =
+        target_arguments(m->cluster->journal->options.target, flags_as_arguments(&flags, mem),
+                         count + 1, scenario_expects_log(m->cluster->journal->s), mem, &count);
     return target_flags_as_variables(args, mem);
 }
 

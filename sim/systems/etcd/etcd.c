@@ -58,6 +58,7 @@ const struct system etcd_system = {
     .prepare = etcd_prepare_stack_samples,
     .after_event = etcd_sample_stalls,
     .member_started = incidents_note_start,
+    .structured_log = structured_log,
     .member_logged = incidents_note_log,
     .member_exited = incidents_note_end,
     .member_surveyed = etcd_list_files,

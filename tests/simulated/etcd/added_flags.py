@@ -60,6 +60,23 @@ class Runs(Case):
 
 
 class Defaults(Case):
+    def restart(self, text, *keys):
+        return self.write_scenario("\n".join(["members: 1\nuntil: 6s", *keys]),
+                                   f"at: 1s, restart: n1, expect: {{log: {text}, within: 3s}}")
+
+    def test_an_expected_log_text_is_that_of_the_default_logger(self):
+        file = self.restart("ready to serve client requests")
+        self.assertNotIn("Quorate adds", self.quorate("run", file, *ON))
+        self.assertEqual(self.names(self.json("campaign", file, *ON, "--seeds", "1..1")), [])
+        self.quorate("run", file, *ON, "--flag", "logger=zap", code=UNMET if self.is_3_4 else 0)
+        self.quorate("run", self.restart("this text is never logged"), *ON, code=UNMET)
+
+    def test_checks_read_the_default_log(self):
+        file = self.write_scenario("members: 1\nprobe: {put: 500ms}\nuntil: 10s\nexpect: [{at: end, slow-syncs: 0}]",
+                                   "at: 1s, disk: {member: n1, slow: 1500ms}, for: 2s",
+                                   "at: 6s, restart: n1, expect: {log: ready to serve client requests, within: 3s}")
+        self.assertIn("fingerprint: expect/", self.quorate("run", file, *ON, code=UNMET))
+
     def test_a_returning_follower_meets_the_default_of_pre_vote(self):
         file = self.write_scenario("members: 3\nprobe: {put: 200ms}\nuntil: 10s\nexpect: [{at: end, elections: 0}]",
                                    "at: 1s, partition: {isolate: follower}, keep: clients, for: 5s")

@@ -163,6 +163,7 @@ struct task_start {
     const struct env_var *vars;
     size_t var_count;
     enum flag_source flag_source;
+    bool has_default_logger; /* etcd does not get --logger=zap */
     /* A simulated etcd member gets these arguments as they are, and starts in `directory`. They end
      * with NULL. `args` then only tell the platform their meaning, as --NAME=VALUE. May be NULL. */
     const char *const *exact_args;

@@ -14,7 +14,7 @@ struct target;
 
 enum added_flag {
     ADDED_PRE_VOTE,    /* only in stored runs: releases up to 0.12 added it */
-    ADDED_LOGGER,      /* checks read the structured log */
+    ADDED_LOGGER,      /* the structured log has details that name known bugs */
     ADDED_BCRYPT_COST, /* else the passwords of `audit: full` cost more than the run */
     ADDED_FLAGS
 };
@@ -30,6 +30,10 @@ extern const struct added_flag_row added_flag_rows[ADDED_FLAGS];
 struct added_flags {
     char defaults[ADDED_FLAGS][16]; /* the binary's; "": the flag is not in the set */
 };
+
+/* True if a step expects a text in a member's log. etcd then keeps its default logger, because
+ * the loggers of 3.4 have different messages. */
+bool scenario_expects_log(const struct scenario *s);
 
 /* Keeps the defaults in the output of the target's --help. */
 void added_flags_read_help(struct target *target, const char *help);

@@ -97,7 +97,9 @@ struct system {
      * Without this hook, an added member gets those that `member add` has printed. */
     size_t (*member_variables)(const struct member *m, struct env_var *vars);
     void (*member_started)(struct journal *journal, size_t member, const char *version);
-    /* `text` is one or more lines of the member's log. */
+    /* Returns lines of a member's log in the form that checks read; they may be in `out`. */
+    struct slice (*structured_log)(struct slice text, struct buf *out);
+    /* `text` is one or more lines of the member's log, in that form. */
     void (*member_logged)(struct journal *journal, size_t member, struct slice text);
     void (*member_exited)(struct journal *journal, size_t member);
     /* Called when the cluster records the state of disks; `changed`: after a fault or a start. */

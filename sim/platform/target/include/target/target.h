@@ -55,7 +55,8 @@ bool target_renames(const struct target *target, const struct flag *flag, struct
 /* Returns the command line for this program, given that for the built-in server. It ends with NULL,
  * and borrows the texts of `args`, except those that this version spells in another way. */
 const char **target_arguments(const struct target *target, const char *const *args,
-                              size_t arg_count, struct mem *mem, size_t *count);
+                              size_t arg_count, bool has_default_logger, struct mem *mem,
+                              size_t *count);
 /* These take a result of target_arguments for etcd. They return the environment variables, or the
  * text of the configuration file, with the same meaning. */
 struct flag_list target_flags_as_variables(const char *const *args, struct mem *mem);

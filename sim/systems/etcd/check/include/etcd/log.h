@@ -9,4 +9,8 @@ void incidents_note_start(struct journal *journal, size_t member, const char *ve
 void incidents_note_log(struct journal *journal, size_t member, struct slice text);
 void incidents_note_end(struct journal *journal, size_t member);
 
+/* Returns these lines of a log as the structured log has them, as far as checks read them. The
+ * result is `text` itself, or is in `out`, which must be empty. */
+struct slice structured_log(struct slice text, struct buf *out);
+
 #endif

@@ -1,6 +1,6 @@
 /* Reads lines that etcd 3.4, 3.5 and 3.7 have printed in the simulator. Stack traces and long lists
- * of members are cut off. In the files beside this one, each line follows a tab, and before that
- * what it has to mean:
+ * of members are cut off. Some lines of capnslog are made from the formats in etcd's source. In the
+ * files beside this one, each line follows a tab, and before that what it has to mean:
  *
  *   +KIND, -KIND, !KIND        an incident begins, ends, or lasts a moment
  *   voter, learner             Raft's configuration has this member
@@ -150,8 +150,10 @@ static void check_line(const char *version, char *text)
     *line++ = '\0';
     begin(version);
     parse_meanings(text);
-    check_incidents(line);
-    check_config(line);
+    struct buf out = {.mem = journal->mem};
+    const char *structured = text_copy_slice(journal->mem, structured_log(slice_str(line), &out));
+    check_incidents(structured);
+    check_config(structured);
     ARRAY_EACH (m, expected) {
         if (!m->was_found) {
             fail_msg("%s was not found in: %s", m->name, line);
@@ -184,6 +186,12 @@ static void test_each_incident_is_read_from_the_lines_that_etcd_prints(void **st
     }
 }
 
+static void test_the_default_log_of_3_4_has_the_same_meanings(void **state)
+{
+    (void)state;
+    check_file("etcd 3.4.23", FOLDER "etcd-3.4.23-capnslog.txt");
+}
+
 #define VOTERS(ids) "\t{\"msg\":\"a switched to configuration voters=(" ids ")\"}"
 
 static void test_the_version_decides_only_ids_that_are_valid_in_both_bases(void **state)
@@ -210,6 +218,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_incident_is_read_from_the_lines_that_etcd_prints),
+        cmocka_unit_test(test_the_default_log_of_3_4_has_the_same_meanings),
         cmocka_unit_test(test_the_version_decides_only_ids_that_are_valid_in_both_bases),
         cmocka_unit_test(test_a_lease_id_may_be_negative),
     };

@@ -444,10 +444,10 @@ static void tell_cases(struct running *c, int worst)
         output_add_server(&servers, output_server(c->platforms.targets[i]), c->mem);
     }
     buf_printf(&out, "\n%s", buf_cstr(&c->outcomes));
-    buf_printf(&out, "%llu cases: %llu passed, %llu failed\n%sverdict: %s",
-               (unsigned long long)c->cases, (unsigned long long)(c->cases - c->failed),
-               (unsigned long long)c->failed, buf_cstr(&c->failures),
-               verdict < VERDICT_COUNT ? verdict_name(verdict) : "invalid");
+    buf_printf(&out, "%llu case%s: %llu passed, %llu failed\n%sverdict: %s",
+               (unsigned long long)c->cases, text_plural(c->cases),
+               (unsigned long long)(c->cases - c->failed), (unsigned long long)c->failed,
+               buf_cstr(&c->failures), verdict < VERDICT_COUNT ? verdict_name(verdict) : "invalid");
     output_end_with_servers(servers, &out);
     cmd_say(stdout, "%s", buf_cstr(&out));
 }
@@ -491,6 +491,39 @@ static bool is_built_in_by_default(const struct running *c)
     return c->platforms.targets[0] == NULL && !platforms_are_named(&c->platforms);
 }
 
+/* Appends why a platform refuses the case. Returns false if all can run it. */
+static bool is_refused(const struct running *c, const struct scenario *s, struct buf *why)
+{
+    for (size_t i = 0; i < c->platforms.count; i++) {
+        if (target_refusals(c->platforms.targets[i], s, why).count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If only some cases can run, the others are a gap, as in a campaign. */
+static void count_refused(struct running *c, const struct scenario *first)
+{
+    struct buf why = {.mem = c->mem};
+    size_t count = 0;
+    size_t refused = 0;
+    for (const struct scenario *s = first; s != NULL; s = s->next, count++) {
+        refused += is_refused(c, s, &why);
+    }
+    if (c->only == NULL && refused < count) {
+        shared_gaps_refuse(&c->shared_gaps, refused, buf_cstr(&why));
+    }
+}
+
+static bool is_chosen(const struct running *c, const struct scenario *s)
+{
+    struct buf why = {.mem = c->mem};
+    const bool is_left_out = c->shared_gaps.refused > 0 && is_refused(c, s, &why);
+    buf_fini(&why);
+    return c->only != NULL ? input_run_is_case(s, c->only) : !is_left_out;
+}
+
 /* Runs all cases, or the one that was chosen. Returns the exit code of the worst verdict. */
 static int run_cases(struct running *c, struct scenario *first)
 {
@@ -498,8 +531,9 @@ static int run_cases(struct running *c, struct scenario *first)
     bool found = false;
     uint64_t used = 0;
     size_t count = 0;
+    count_refused(c, first);
     for (const struct scenario *s = first; s != NULL; s = s->next) {
-        bool chosen = c->only == NULL || input_run_is_case(s, c->only);
+        const bool chosen = is_chosen(c, s);
         if (chosen && !platforms_accept(&c->platforms, s, c->mem, cmd_messages())) {
             return EXIT_INVALID;
         }
@@ -515,10 +549,10 @@ static int run_cases(struct running *c, struct scenario *first)
     app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT64_MAX : used, cmd_messages());
     c->folds = count > CASES_TOLD && is_built_in_by_default(c) && c->only == NULL && !c->story &&
                !c->trace && !c->json;
-    c->runs_left = (c->only != NULL ? 1 : count) * c->platforms.count;
+    c->runs_left = (c->only != NULL ? 1 : count - c->shared_gaps.refused) * c->platforms.count;
     c->several = count > 1 && c->only == NULL && !c->json && !c->trace;
     for (struct scenario *s = first; s != NULL; s = s->next) {
-        if (c->only != NULL && !input_run_is_case(s, c->only)) {
+        if (!is_chosen(c, s)) {
             continue;
         }
         if (found && !c->json && !c->part.asked && !c->folds) {
@@ -534,7 +568,7 @@ static int run_cases(struct running *c, struct scenario *first)
     }
     struct buf gaps = {.mem = c->mem};
     worst = worse(worst, verdict_exit(shared_gaps_verdict(&c->shared_gaps, &gaps)));
-    if (c->cases > c->platforms.count && !c->json && !c->trace) {
+    if (c->cases + c->shared_gaps.refused > c->platforms.count && !c->json && !c->trace) {
         buf_add_slice(&c->failures, buf_slice(&gaps));
         tell_cases(c, worst);
     } else {

@@ -39,10 +39,22 @@ void shared_gaps_add(struct shared_gaps *gaps, const struct journal *journal, st
     buf_fini(&packed);
 }
 
+void shared_gaps_refuse(struct shared_gaps *gaps, size_t cases, const char *why)
+{
+    gaps->refused = cases;
+    gaps->refusal = why;
+}
+
 enum verdict shared_gaps_verdict(const struct shared_gaps *gaps, struct buf *out)
 {
     enum verdict verdict = VERDICT_PASS;
     struct buf text = {.mem = out->mem};
+    if (gaps->refused > 0) {
+        verdict = VERDICT_UNDECIDED;
+        buf_printf(&text, "NOT TESTED  %zu case%s cannot run:\n%.*s", gaps->refused,
+                   text_plural(gaps->refused), (int)strcspn(gaps->refusal, "\n"), gaps->refusal);
+        text_wrap(out, buf_cstr(&text), INDENT, WIDTH - INDENT);
+    }
     ARRAY_EACH (it, gaps->list) {
         if (gap_sums_verdict(&it->sums) != VERDICT_PASS) {
             verdict = VERDICT_UNDECIDED;

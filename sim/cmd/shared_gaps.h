@@ -15,10 +15,14 @@ struct gap_pool {
 
 struct shared_gaps {
     ARRAY(struct gap_pool) list;
+    size_t refused;      /* cases that cannot run */
+    const char *refusal; /* its first line says why the first one cannot */
 };
 
 /* Counts what the finished run of a case has left to the others. */
 void shared_gaps_add(struct shared_gaps *gaps, const struct journal *journal, struct mem *mem);
+/* Counts the cases that cannot run. The text has to last as long as `gaps`. */
+void shared_gaps_refuse(struct shared_gaps *gaps, size_t cases, const char *why);
 /* Returns the verdict of all counted runs, and appends the gaps that make it undecided. */
 enum verdict shared_gaps_verdict(const struct shared_gaps *gaps, struct buf *out);
 

@@ -6,8 +6,9 @@
 #include "journal/rule_results.h"
 #include "scenario/recording.h"
 
-#define LISTED_MAX 4 /* gaps of one case */
-#define MORE_SEEDS "in a campaign, one seed with it is enough"
+#define LISTED_MAX  4 /* gaps of one case */
+#define MORE_SEEDS  "in a campaign, one seed with it is enough"
+#define NO_TIMELINE "a failure ended the run in its warm-up; fix that failure, even if it is known"
 
 /* The gaps of several runs ----------------------------------------------------------------------*/
 
@@ -42,6 +43,9 @@ void gaps_pack(const struct journal *journal, struct buf *out)
     const bool needs_all = scenario_is_shrunk(journal->given) || gaps_are_pooled(journal->given);
     const size_t mark = out->len;
     buf_add_str(out, "+\n");
+    if (!journal->had_timeline) {
+        buf_add_str(out, "0 " NO_TIMELINE "\n");
+    }
     ARRAY_EACH (caveat, journal->caveats) {
         if (caveat_class(caveat->kind) != CLASS_GAP) {
             continue;

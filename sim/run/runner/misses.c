@@ -201,8 +201,8 @@ struct run_misses run_misses(const struct run *run)
 
 void misses_add_gaps(struct run *run)
 {
-    if (run->journal->timeline_incomplete && run->had_timeline) {
-        return; /* they are consequences of the failure that has ended the timeline */
+    if (run->journal->timeline_incomplete || !run->journal->had_timeline) {
+        return; /* they are consequences of the failure that has ended the run */
     }
     const struct run_misses misses = run_misses(run);
     const bool needs_each_step =

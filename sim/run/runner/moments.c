@@ -59,11 +59,6 @@ void run_cut_at(struct run *run, int64_t at_ns)
     run_pause_at(run, at_ns, cut, NULL);
 }
 
-bool run_had_timeline(const struct run *run)
-{
-    return run->had_timeline;
-}
-
 void run_stop_at(struct run *run, const char *fingerprint)
 {
     run->stops_at = fingerprint;

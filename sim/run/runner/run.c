@@ -370,7 +370,7 @@ static void end_timeline(struct run *run)
             run->journal->zero_ns; /* the run ended in the warm-up, before the timeline began */
         return;
     }
-    run->had_timeline = true;
+    run->journal->had_timeline = true;
     run->journal->end_ns = journal_now(run->journal);
     platform_report_dials(run->platform);
     commands_end(run->timeline);

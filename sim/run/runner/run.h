@@ -51,7 +51,6 @@ struct run {
     int64_t started_wall_ns;
     int64_t started_cpu_ns;
     struct run_pause *pauses; /* sorted by time */
-    bool had_timeline;        /* false: the run ended in the warm-up */
     bool is_cut;              /* by run_cut_at: no further event runs */
     const char *stops_at;     /* the fingerprint of run_stop_at; NULL: none */
     size_t failures_seen;     /* by run_stop_if_failed */

@@ -205,7 +205,8 @@ static bool choose(struct campaign *c, struct pool_job *job)
         }
     }
     bool repeats = c->repeats_begun < c->repeats.count;
-    if (c->by_time || c->pending.count - c->settled >= PENDING_MAX) {
+    const bool is_over = c->by_time && !(repeats && c->further_seeds > 0);
+    if (is_over || c->pending.count - c->settled >= PENDING_MAX) {
         return false;
     }
     const uint64_t number = repeats ? REPEAT_NUMBER + c->repeats_begun++
@@ -320,6 +321,9 @@ static int loop(struct campaign *c)
 static int run_all(struct campaign *c, struct buf *why)
 {
     int err = loop(c);
+    while (err == 0 && c->by_time && !c->by_signal && !c->by_failures && further_seeds_add(c)) {
+        err = loop(c);
+    }
     if (c->by_signal) {
         stopped_commands_add_running(c);
     }

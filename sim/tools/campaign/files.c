@@ -64,12 +64,12 @@ int files_read(const char *path, struct buf *into)
 }
 
 /* A run without what its scenario needs is undecided. That is the right result for a file that was
- * asked for, but not for a shipped one that came with a directory. A suite saves the time. */
+ * asked for, but not for a shipped one that came with a directory. */
 static bool leaves_out_for_needs(const struct campaign *c, const struct scenario *s,
                                  struct inclusion how, struct buf *line)
 {
     const bool came_along = shipped_contains(s->path) && !how.is_named;
-    if (!c->options.checks_gaps || (c->options.test == NULL && !came_along)) {
+    if (!c->options.checks_gaps || !came_along) {
         return false;
     }
     buf_printf(line, "%s:%d:%d: ", s->path, s->needs.at.line, s->needs.at.column);
@@ -131,7 +131,7 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         not_run_add_misfit(c, s, at, buf_cstr(&lines));
         scenario_free(s);
     } else if (leaves_out_for_needs(c, s, how, &lines)) {
-        not_run_add(c, s, s->needs.at, buf_cstr(&lines));
+        not_run_add(c, s, s->needs.at, buf_cstr(&lines), false);
         scenario_free(s);
     } else if (can_run(c, s, &at, &lines, &lacking)) {
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
@@ -148,7 +148,7 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         not_run_add_misfit(c, s, at, lacking);
         scenario_free(s);
     } else {
-        not_run_add(c, s, at, buf_cstr(&lines));
+        not_run_add(c, s, at, buf_cstr(&lines), how.is_named);
         scenario_free(s);
     }
     buf_fini(&lines);

@@ -40,7 +40,7 @@ void campaign_add_gap(struct campaign *c, const struct scenario *s, const char *
 
 static bool needs_each_scenario(const struct campaign *c)
 {
-    return c->tabled.count > 0 || (c->options.checks_gaps && c->options.test != NULL);
+    return c->options.checks_gaps || c->tabled.count > 0;
 }
 
 bool gaps_check_file(struct campaign *c, const char *path, const char *reason)
@@ -68,9 +68,12 @@ void gaps_check_path(struct campaign *c, const char *path)
     }
     ARRAY_EACH (part, c->parts) {
         if (is_within(part->s->path, path)) {
-            if (c->options.test != NULL) {
-                *ARRAY_PUSH(c->mem, c->gaps.shipped) = text_copy(c->mem, path);
-            }
+            *ARRAY_PUSH(c->mem, c->gaps.shipped) = text_copy(c->mem, path);
+            return;
+        }
+    }
+    ARRAY_EACH (entry, c->not_run) {
+        if (is_within(entry->path, path) && entry->is_gap) {
             return;
         }
     }
@@ -89,20 +92,8 @@ static bool awaits_run(const struct campaign *c, const struct part *part)
            order_count_runs_of(c, (size_t)(part - c->parts.items)) > 0;
 }
 
-/* Under a time limit, a shipped directory may run in part. But a case for any number of pods tests
- * what no other one does, such as the upgrade, and is not among the parts unless it fits the chart.
- */
-static bool counts_on_its_own(const struct part *part)
-{
-    return !shipped_contains(part->s->path) || part->s->min_replicas != 0;
-}
-
-static bool own_awaits_run(const struct campaign *c, const struct part *part)
-{
-    return needs_each_scenario(c) && awaits_run(c, part) && counts_on_its_own(part);
-}
-
-static bool shipped_awaits_run(const struct campaign *c, const char *path)
+/* True if this shard has runs of the file or directory, and has done none. */
+static bool path_awaits_run(const struct campaign *c, const char *path)
 {
     bool awaits = false;
     ARRAY_EACH (part, c->parts) {
@@ -117,6 +108,19 @@ static bool shipped_awaits_run(const struct campaign *c, const char *path)
     return awaits;
 }
 
+/* Under a time limit, a shipped directory may run in part, and so may a file with `rounds`. But a
+ * case for any number of pods tests what no other one does, such as the upgrade, and is not among
+ * the parts unless it fits the chart. */
+static bool own_awaits_run(const struct campaign *c, const struct part *part)
+{
+    const struct scenario *s = part->s;
+    if (!needs_each_scenario(c) || !awaits_run(c, part)) {
+        return false;
+    }
+    return s->min_replicas != 0 ||
+           (!shipped_contains(s->path) && (s->rounds.cases == 0 || path_awaits_run(c, s->path)));
+}
+
 bool gaps_await_runs(const struct campaign *c)
 {
     bool awaits = false;
@@ -124,7 +128,7 @@ bool gaps_await_runs(const struct campaign *c)
         awaits = awaits || own_awaits_run(c, part);
     }
     ARRAY_EACH (path, c->gaps.shipped) {
-        awaits = awaits || shipped_awaits_run(c, *path);
+        awaits = awaits || path_awaits_run(c, *path);
     }
     return awaits;
 }
@@ -157,7 +161,7 @@ static void check_results(struct campaign *c)
 void gaps_check_runs(struct campaign *c)
 {
     misses_check(c);
-    if ((c->options.checks_gaps || c->tabled.count > 0) && c->failing == 0) {
+    if (needs_each_scenario(c) && c->failing == 0) {
         check_results(c);
     }
     if (!c->by_time) {
@@ -169,7 +173,7 @@ void gaps_check_runs(struct campaign *c)
         }
     }
     ARRAY_EACH (path, c->gaps.shipped) {
-        if (shipped_awaits_run(c, *path)) {
+        if (path_awaits_run(c, *path)) {
             add_shipped(c, *path, NO_TIME, VERDICT_UNFINISHED);
         }
     }

@@ -1,10 +1,9 @@
 /* A gap is something that a campaign was asked to test, and has not. It keeps the campaign from
  * passing, whatever --known accepts.
  *
- * A scenario of the user is a gap if it cannot run, and so is a shipped file or directory that the
- * user has named and of which nothing can run. Under `quorate test`, so is one that gets no time,
- * has no result or misses its situation (misses.h). The cases of a table of calls count like the
- * scenarios of a test. */
+ * A case is a gap if it has no result, or if all of its runs have a gap (misses.h). A scenario of
+ * the user is a gap if it cannot run or gets no time, and so is a shipped file or directory that
+ * the user has named and of which nothing runs. */
 #ifndef CAMPAIGN_GAPS_H
 #define CAMPAIGN_GAPS_H
 
@@ -22,7 +21,7 @@ struct gap {
 
 struct gaps {
     ARRAY(struct gap) list;
-    ARRAY(char *) shipped; /* the paths of shipped scenarios that the test lists */
+    ARRAY(char *) shipped; /* the paths of shipped scenarios that the user has named */
 };
 
 /* To be called for a file that a directory search leaves out. Returns true if it is a gap. */

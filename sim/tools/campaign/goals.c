@@ -4,17 +4,11 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "impl.h"
-#include "runner/moments.h"
-#include "shipped/shipped.h"
 
-#define SHOWN_MAX     12 /* of more goals, the summary lists only those that no run has reached */
+#define SHOWN_MAX 12 /* of more goals, the summary lists only those that no run has reached */
 
-#define TIMELINE_GOAL "a timeline that began"
-
-/* The first line says whether the timeline began. */
-void goals_pack(const struct run *run, const struct run_summary *sum, struct buf *out)
+void goals_pack(const struct run_summary *sum, struct buf *out)
 {
-    buf_add_str(out, run_had_timeline(run) ? "+\n" : "-\n");
     for (size_t i = 0; i < sum->goal_count; i++) {
         buf_printf(out, "%c%s\n", sum->goals[i].reached ? '+' : '-', sum->goals[i].name);
     }
@@ -38,41 +32,10 @@ static struct goal_sum *goal_named(struct campaign *c, const char *name)
     return goal;
 }
 
-static void count_timeline(struct campaign *c, const char *subject, bool has_begun,
-                           bool is_required)
-{
-    char *name = text_printf(c->mem, "%s: " TIMELINE_GOAL, subject);
-    struct goal_sum *goal = goal_named(c, name);
-    goal->is_evidence = goal->is_timeline = true;
-    goal->runs += has_begun;
-    goal->chances += is_required ? EVIDENCE_CHANCES : 0;
-    mem_free(c->mem, name);
-}
-
-/* A failure in the warm-up leaves nothing tested, even if --known or the baseline excuses it. Each
- * case of the user's scenarios needs a run with a timeline. Shipped ones may be left out, as in
- * not_run.c, unless no timeline begins at all. */
-static void add_timeline(struct campaign *c, size_t part, const struct run_summary *sum,
-                         bool has_begun)
-{
-    const struct scenario *s = c->parts.items[part].s;
-    const bool is_shipped = shipped_contains(s->path);
-    const bool has_failed = verdict_fails(sum->verdict);
-    const bool may_pass =
-        !has_failed || c->options.has_baseline || known_covers(c, part, sum, true);
-    /* The reproducer of a known bug has done its job wherever the bug appears. */
-    has_begun |= has_failed && known_covers(c, part, sum, false);
-    count_timeline(c, "any scenario", has_begun, may_pass && is_shipped);
-    if (!is_shipped) {
-        count_timeline(c, s->name, has_begun, may_pass);
-    }
-}
-
 void goals_add(struct campaign *c, size_t part, const struct run_result *result)
 {
     const struct scenario *s = c->parts.items[part].s;
     struct slice rest = slice_str(result->goals != NULL ? result->goals : "");
-    add_timeline(c, part, &result->sum, slice_eq_str(slice_cut(&rest, '\n'), "+"));
     size_t len = strlen(s->name) - (s->case_name != NULL ? strlen(s->case_name) + 1 : 0);
     struct buf name = {.mem = c->mem};
     while (rest.len > 0) {
@@ -106,14 +69,12 @@ struct goal_counts {
     size_t sometimes;
     size_t missed_sometimes;
     size_t missed_evidence;
-    size_t missed_timelines; /* among these */
 };
 
 static struct goal_counts count_goals(const struct campaign *c)
 {
     struct goal_counts counts = {0};
     ARRAY_EACH (goal, c->goals) {
-        counts.missed_timelines += goal->is_timeline && is_missed(goal);
         counts.sometimes += !goal->is_evidence;
         *(goal->is_evidence ? &counts.missed_evidence : &counts.missed_sometimes) +=
             is_missed(goal);
@@ -149,12 +110,7 @@ void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
             text_wrap(out, goal->name, 4, 96);
         }
     }
-    if (goals_fail(c) && counts.missed_timelines > 0) {
-        buf_add_str(
-            out,
-            "  the campaign tested too little: a failure ended each of these runs in the warm-up\n"
-            "  fix that failure, even if it is known; `quorate run` shows it\n");
-    } else if (goals_fail(c)) {
+    if (goals_fail(c)) {
         buf_add_str(out,
                     "  the campaign tested too little: it needs more seeds, or other faults\n");
         buf_add_str(

@@ -8,7 +8,8 @@
  *   files.c      scenario files and folders
  *   includes.c   the scenarios that a directory includes, and their weights
  *   gaps.h       what the campaign was asked to test, and has not
- *   misses.h     what runs have missed of their scenarios' situations
+ *   misses.h     the gaps of each case, over all of its runs
+ *   further_seeds.c  more runs of the cases that have a gap when the time is over
  *   order.c      the order of the runs
  *   first_pass.c the order of the first seed, with `order: cheapest-first`
  *   cost.c       estimates the CPU time of a run
@@ -174,6 +175,7 @@ struct part {
     uint64_t steps_fired; /* bit i is set if some run reached step i */
     struct not_done_sums not_done;
     struct gap_sums misses;
+    uint64_t further_seeds; /* how many further_seeds.c has added */
     struct {
         char *packed; /* NULL: no run has one */
         uint64_t seed;
@@ -238,7 +240,6 @@ struct goal_sum {
     char *name;       /* "SCENARIO: " and the name of the app_goal */
     uint64_t runs;    /* that have reached it */
     bool is_evidence; /* see struct evidence; it is only shown if it is missed */
-    bool is_timeline; /* the evidence that a run has got beyond its warm-up */
     uint64_t chances;
 };
 
@@ -280,6 +281,7 @@ struct campaign {
     ARRAY(struct rerun) reruns;                      /* of the last ones of `repeats` */
     ARRAY(struct failed_seed) failed_seeds;
     size_t repeats_begun;
+    size_t further_seeds; /* how many of `repeats` further_seeds.c has added */
     size_t open_failures; /* how many of `repeats` come from the results file */
     struct map planned;   /* has these, and the runs that are resumed; see repeats.c */
     uint64_t resumed;     /* runs that an interrupted campaign had done */
@@ -649,6 +651,10 @@ void repeats_note_pass(struct campaign *c, uint64_t number);
 /* Appends what the campaign has begun with, and how many reruns it has added. */
 void repeats_tell(const struct campaign *c, struct buf *out);
 
+/* further_seeds.c */
+/* To be called when --time is over and no run is open. Adds runs to `repeats`; false: none. */
+bool further_seeds_add(struct campaign *c);
+
 /* reference.c */
 /* Returns a hash that changes with the scenario. */
 uint64_t reference_scenario(const struct scenario *s);
@@ -703,7 +709,7 @@ void baseline_json(const struct campaign *c, struct json *j);
 
 /* goals.c */
 /* Appends the goals of a run as a text for goals_add. */
-void goals_pack(const struct run *run, const struct run_summary *sum, struct buf *out);
+void goals_pack(const struct run_summary *sum, struct buf *out);
 void goals_add(struct campaign *c, size_t part, const struct run_result *result);
 /* True if the goal is reached, or has had enough chances. */
 bool goal_is_decided(const struct goal_sum *goal);
@@ -765,7 +771,7 @@ bool snapshot_files_are_missing(struct campaign *c, const struct scenario *s, st
 
 /* Keeps the first line of `reasons`, whose position is `at`; line 0: it has none. */
 void not_run_add(struct campaign *c, const struct scenario *s, struct position at,
-                 const char *reasons);
+                 const char *reasons, bool is_named);
 void not_run_add_misfit(struct campaign *c, const struct scenario *s, struct position at,
                         const char *reason);
 /* Counts the shipped ones. */

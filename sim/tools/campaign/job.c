@@ -248,7 +248,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     run_functions(run, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
-    goals_pack(run, &sum, &reason);
+    goals_pack(&sum, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
     holdings_pack(run_journal(run), &reason);

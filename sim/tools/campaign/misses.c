@@ -75,7 +75,7 @@ static bool is_untested(const struct gap_sums *sums)
 static void describe(const struct gap_sums *sums, struct buf *out)
 {
     if (sums->runs == 1) {
-        buf_add_str(out, "its only run has a gap, which more seeds may close:\n");
+        buf_add_str(out, "its only run has a gap:\n");
     } else {
         buf_printf(out, "each of its %llu runs has a gap:\n", (unsigned long long)sums->runs);
     }

@@ -1,6 +1,6 @@
 /* Scenarios that a campaign leaves out, because its platform cannot run them or a binary is not
  * given. That is normal for the shipped ones, which cover all platforms. A user's own scenario was
- * written to be run, so it is a gap.
+ * written to be run, so it is a gap, and so is a case of a shipped file that the user has named.
  *
  * A misfit is a case that is about something which the subject of the test lacks: a part of a
  * chart, or a flag, a function or a kind of file of etcd. Every summary names a shipped one, and
@@ -15,7 +15,7 @@
 #define WIDTH  100
 
 static struct not_run *add(struct campaign *c, const struct scenario *s, struct position at,
-                           const char *reasons)
+                           const char *reasons, bool is_asked_for)
 {
     struct not_run *entry = ARRAY_PUSH(c->mem, c->not_run);
     entry->name = text_copy(c->mem, s->name);
@@ -23,7 +23,7 @@ static struct not_run *add(struct campaign *c, const struct scenario *s, struct 
     entry->reason = mem_strdup(c->mem, reasons, strcspn(reasons, "\n"));
     entry->line = at.line > 0 ? (uint64_t)at.line : 1;
     entry->is_misfit = false;
-    entry->is_gap = !shipped_contains(s->path);
+    entry->is_gap = is_asked_for || !shipped_contains(s->path);
     if (entry->is_gap) {
         gaps_add_at(c, s, entry->line, entry->reason);
     }
@@ -31,15 +31,15 @@ static struct not_run *add(struct campaign *c, const struct scenario *s, struct 
 }
 
 void not_run_add(struct campaign *c, const struct scenario *s, struct position at,
-                 const char *reasons)
+                 const char *reasons, bool is_named)
 {
-    (void)add(c, s, at, reasons);
+    (void)add(c, s, at, reasons, is_named);
 }
 
 void not_run_add_misfit(struct campaign *c, const struct scenario *s, struct position at,
                         const char *reason)
 {
-    add(c, s, at, reason)->is_misfit = true;
+    add(c, s, at, reason, false)->is_misfit = true;
 }
 
 static bool is_shipped_misfit(const struct not_run *entry)

@@ -1,5 +1,5 @@
 /* How many of the cases with `reaches` have seen their events. A case is reached if one of its runs
- * is. Only misses.h lets that change an exit code. */
+ * is. These counts are only shown; misses.h decides the verdict. */
 #include "base/each.h"
 #include "base/text.h"
 #include "impl.h"

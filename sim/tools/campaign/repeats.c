@@ -120,6 +120,11 @@ void repeats_tell(const struct campaign *c, struct buf *out)
         buf_printf(out, "first repeated %zu run%s that had failed in %s: %zu failed again\n",
                    c->open_failures, text_plural(c->open_failures), c->options.db, failed);
     }
+    if (c->further_seeds > 0) {
+        buf_add_str(out, "after its time, the campaign added ");
+        campaign_plural(c->further_seeds, "run", out);
+        buf_add_str(out, " of cases that had missed a step or event\n");
+    }
     if (c->reruns.count > 0) {
         buf_add_str(out, "the runs include ");
         campaign_plural(c->reruns.count, "rerun", out);

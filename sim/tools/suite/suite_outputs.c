@@ -351,6 +351,17 @@ static void write_details(const struct suite_test *test, struct buf *out)
     buf_add_slice(out, buf_slice(&test->causes));
 }
 
+/* True if no scenario of any test can run. `run` and `campaign` refuse such an input too. */
+static bool is_refused(const struct suite *suite)
+{
+    ARRAY_EACH (test, suite->tests) {
+        if (!test->is_refused) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void write_totals(const struct suite *suite, int code, struct buf *out)
 {
     const struct campaign_options *options = &suite->line.options;
@@ -379,6 +390,7 @@ static void write_totals(const struct suite *suite, int code, struct buf *out)
         buf_printf(out, "; shard %llu of %llu, so `quorate merge --verdict` decides",
                    (unsigned long long)options->shard, (unsigned long long)options->shards);
     }
+    buf_add_str(out, is_refused(suite) ? "; nothing can run" : "");
     buf_add_str(out, suite->has_output_error ? "; some outputs were not written)" : ")");
     output_end_with_servers(servers, out);
 }
@@ -504,8 +516,8 @@ int suite_end_outputs(struct suite *suite, struct buf *out)
     if (suite->errors.len > 0) {
         return EXIT_INVALID;
     }
-    const int code =
-        worst == VERDICT_PASS && suite->has_output_error ? EXIT_INVALID : verdict_exit(worst);
+    const bool is_invalid = (worst == VERDICT_PASS && suite->has_output_error) || is_refused(suite);
+    const int code = is_invalid ? EXIT_INVALID : verdict_exit(worst);
     cause_hold_signals();
     /* SIGKILL may follow a signal, so the complete reports then stay as they are. */
     if (suite_find_causes(suite) && !suite->blame.is_interrupted) {

@@ -105,6 +105,7 @@ static bool run_campaign(struct suite *suite, struct suite_test *test, struct tu
     const struct campaign_totals totals = campaign_totals(c);
     const bool can_run = campaign_scenario(c, 0) != NULL;
     turn->begins_night = turn->begins_night && !can_run;
+    test->is_refused = !can_run;
     test->verdict = campaign_worst(c);
     const struct headline headline = campaign_headline(c, suite->mem);
     const struct target *target = command->line.options.target;

@@ -21,13 +21,16 @@ CAMPAIGN = "campaign", *ETCD, "--seeds", "1..2", "--jobs", "1"
 class Campaigns(Case):
     def test_an_accepted_failure_is_no_evidence(self):
         for file in self.scenario(SHORT), "leader-crash":
-            self.assertIn("in the warm-up", self.quorate(*CAMPAIGN, file, *NO_START, *KNOWN, "--junit", "j.xml", code=UNDECIDED))
-            self.assertIn("a timeline that began", ElementTree.parse(self.dir / "j.xml").find(".//failure").text)
+            self.assertIn("in its warm-up", self.quorate(*CAMPAIGN, file, *NO_START, *KNOWN, "--junit", "j.xml", code=UNDECIDED))
+            self.assertIn("in its warm-up", ElementTree.parse(self.dir / "j.xml").find(".//failure").get("message"))
 
     def test_a_healthy_case_does_not_cover_another(self):
         file = self.scenario(SHORT + '\nvary: {state: [new, existing]}\nflags: {initial-cluster-state: "${state}"}')
         result = self.json(*CAMPAIGN, file, *KNOWN, code=UNDECIDED)
-        self.assertEqual(result["not_tested"], ["own.existing: a timeline that began"])
+        self.assertEqual([gap["scenario"] for gap in result["untested_scenarios"]], ["own.existing"])
+
+    def test_a_single_run_is_no_evidence_either(self):
+        self.assertIn("in its warm-up", self.quorate("run", self.scenario(SHORT), *ETCD, *NO_START, *KNOWN, code=UNDECIDED))
 
     def test_an_accepted_failure_after_the_warm_up_passes(self):
         self.quorate(*CAMPAIGN, self.scenario(SHORT + "\nexpect: [{at: end, voters: 2}]"), "--known", "expect/end")
@@ -42,7 +45,7 @@ class Campaigns(Case):
     def test_a_baseline_with_the_same_failure_is_no_evidence(self):
         for known in (), KNOWN:
             said = self.quorate(*CAMPAIGN, self.scenario(SHORT), *NO_START, *known, "--baseline", "sim:etcd=" + shutil.which("etcd"), code=125)
-            self.assertIn("a timeline that began", said)
+            self.assertIn("in its warm-up", said)
 
     def test_a_runbook_and_a_sweep_do_not_pass(self):
         self.quorate("runbook", *ETCD, *NO_START, *KNOWN, "--", "etcdctl", "put", "a", "b", code=UNDECIDED)

@@ -124,6 +124,7 @@ struct journal {
     bool stopping; /* ends the event loop after the current event */
     bool cut_short;
     bool halted;              /* a failure has made it impossible to continue; see rule_broken */
+    bool had_timeline;        /* false: the run ended in the warm-up */
     bool timeline_incomplete; /* a failure has ended the timeline before its last step */
     bool calls_held_back;     /* a client has exceeded --max-concurrent-streams; known at the end */
     /* When the invariant of Raft was broken that names the run; see journal/halt.h. */

@@ -11,8 +11,6 @@ uint64_t run_first_seed(const struct scenario *s, const struct run_options *opti
 /* Ends a simulated run at this time, also if that is after the timeline. If the run gets there, its
  * summary has the time in until_ns. To be called before run_go. */
 void run_cut_at(struct run *run, int64_t at_ns);
-/* False if a finished run ended in its warm-up. */
-bool run_had_timeline(const struct run *run);
 /* Ends a run when it fails with this fingerprint, unless only later events can decide which failure
  * that is. The text has to live as long as the run. */
 void run_stop_at(struct run *run, const char *fingerprint);

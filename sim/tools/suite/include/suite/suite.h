@@ -33,6 +33,7 @@ struct suite_test {
     struct runbook_command *runbook;
     /* The result. A test that has not run is unfinished. */
     bool is_elsewhere; /* other shards have all of its runs */
+    bool is_refused;   /* none of its scenarios can run */
     bool is_annotated; /* its campaign has added an error to suite.annotations */
     enum verdict verdict;
     struct resultdb_test_result result;

@@ -1,0 +1,38 @@
+#!/usr/bin/python3
+"""What counts as tested when --time ends a campaign: time_limit.py QUORATE [TEST]"""
+
+import pathlib
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from support.case import UNDECIDED, UNFINISHED, BaseCase
+
+# A few seconds are too short for one round of these cases.
+MANY = "members: 3\nvary: {number: 1..1000}\nprobe: {put: 10ms}\nuntil: 10s\n"
+ROUNDS = MANY + "rounds: {cases: 1000}\n"
+CAMPAIGN = "campaign", "--jobs", "1", "--time"
+
+
+class TimeLimit(BaseCase):
+    def test_a_case_without_a_run_is_not_tested(self):
+        said = self.quorate(*CAMPAIGN, "300ms", self.write_scenario(MANY), code=UNFINISHED)
+        self.assertIn("the time was over before its first run", said)
+
+    def test_a_file_with_rounds_may_run_in_part(self):
+        self.quorate(*CAMPAIGN, "300ms", self.write_scenario(ROUNDS))
+
+    def test_further_seeds_close_a_gap_of_chance(self):
+        """The seed decides which member leads, and the first case has only one run in the time."""
+        file = self.write_scenario(ROUNDS + "reaches: [{if: number == 1, when: leader == n1}]")
+        self.quorate("run", file, "--case", "1", "--seed", "1", code=UNDECIDED)
+        self.assertIn("after its time, the campaign added", self.quorate(*CAMPAIGN, "4s", file))
+
+    def test_further_seeds_do_not_close_a_lasting_gap(self):
+        file = self.write_scenario(ROUNDS + "reaches: [{if: number == 1, when: not running(n1)}]")
+        said = self.quorate(*CAMPAIGN, "4s", file, code=UNDECIDED)
+        self.assertIn("each of its 8 runs has a gap", said)
+
+
+unittest.main()

@@ -3,6 +3,6 @@
 #ifndef BASE_VERSION_H
 #define BASE_VERSION_H
 
-#define QUORATE_VERSION "0.12.0"
+#define QUORATE_VERSION "0.13.0"
 
 #endif

@@ -5,7 +5,6 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "base/text.h"
-#include "base/version.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
 #include "journal/servers.h"
@@ -239,9 +238,7 @@ static bool is_stock_etcd(const struct journal *journal)
 static bool has_lax_release(const struct journal *journal)
 {
     for (size_t i = 0; journal_server_version(journal, i) != NULL; i++) {
-        const char *version = journal_server_version(journal, i);
-        const bool is_this_release = strcmp(version, "quorated " QUORATE_VERSION) == 0;
-        if (!is_this_release && strverscmp(version, LAST_LAX_QUORATED) <= 0) {
+        if (strverscmp(journal_server_version(journal, i), LAST_LAX_QUORATED) <= 0) {
             return true;
         }
     }

@@ -396,8 +396,8 @@ static const struct key_rule own_keys[] = {
     {"relay-part", relay_part_read, "=wait | =check | =put | =get",
      "In a recorded run, the part that the step had in a `relay`"},
     {"optional", read_optional, "bool",
-     "Skips the step if its condition or call does not come; `quorate test` does not need it to "
-     "take effect; default: false"},
+     "Skips the step if its condition or call does not come, and lets a run pass in which it has "
+     "no effect; default: false"},
     {"strict", read_strict, "bool",
      "In a recorded run, lets the step fail as in other files, instead of being skipped; default: "
      "false"},

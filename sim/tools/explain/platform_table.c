@@ -31,7 +31,8 @@ void platform_table_markdown(struct buf *out)
                 "is rejected, with the line.\n"
                 "Random faults of that kind are left out, and [rules](rules.md#preconditions) that "
                 "need it are not checked.\n"
-                "The run lists both, except for variants of a fault that `kinds` does not name.\n\n"
+                "The run lists both, except for variants of a fault that `kinds` does not name.\n"
+                "A fault that is left out is [a gap](verdicts.md#gaps-and-how-to-waive-them).\n\n"
                 "| ability |");
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
         buf_printf(out, " `%s` |", platform_names[p]);

@@ -240,13 +240,12 @@ void witness_write(struct text_list witness, struct buf *out)
     if (witness.count == 0) {
         return;
     }
-    buf_add_str(out,
-                "# The situation that the failure needs. `quorate test` is undecided if no run "
-                "gets into it.\n"
-                "# If a fix changes a call or an event that this file names, name the new one "
-                "beside it, and\n"
-                "# check that the file still fails without the fix.\n"
-                "reaches:\n");
+    buf_add_str(out, "# The situation that the failure needs. The verdict is undecided if no run "
+                     "gets into it.\n"
+                     "# If a fix changes a call or an event that this file names, name the new one "
+                     "beside it, and\n"
+                     "# check that the file still fails without the fix.\n"
+                     "reaches:\n");
     ARRAY_EACH (item, witness) {
         buf_printf(out, "  - %s\n", *item);
     }

@@ -11,7 +11,7 @@ endif()
 
 file(GLOB_RECURSE modules RELATIVE ${SOURCE} ${SOURCE}/core/README.md ${SOURCE}/packaging/README.md
      ${SOURCE}/sim/README.md ${SOURCE}/tests/README.md)
-foreach(path README.md CONTRIBUTING.md SECURITY.md LICENSE docs examples scenarios ${modules})
+foreach(path README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE docs examples scenarios ${modules})
     get_filename_component(parent ${DESTINATION}/${path} DIRECTORY)
     file(INSTALL ${SOURCE}/${path} DESTINATION ${parent} USE_SOURCE_PERMISSIONS)
 endforeach()

@@ -62,8 +62,8 @@ class Tarball(unittest.TestCase):
         for package in "libc6-dev", "nettle-dev", "libseccomp-dev", "libssl-dev":
             self.assertIn("opyright", (doc / f"licenses/{package}.copyright").read_text())
         self.assertIn("quorate-shrink", (doc / "html/search/sections.js").read_text())
-        for page in [doc / "README.md", doc / "SECURITY.md", doc / "docs/README.md", *doc.glob("docs/*/*.md"),
-                     *doc.glob("reports/etcd/*.md")]:
+        for page in [doc / "README.md", doc / "CHANGELOG.md", doc / "SECURITY.md", doc / "docs/README.md",
+                     *doc.glob("docs/*/*.md"), *doc.glob("reports/etcd/*.md")]:
             for link in re.findall(r"\]\(([^):#]+)[)#]", page.read_text()):
                 self.assertTrue((page.parent / link).exists(), f"{page}: {link}")
 

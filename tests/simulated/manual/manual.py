@@ -11,7 +11,7 @@ GENERATED = "<!-- Generated"
 def user_pages():
     """Returns the written pages for users of the testbed."""
     pages = [page for part in ("reference", "guides", "start", "concepts") for page in sorted(DOCS.glob(f"{part}/*.md"))]
-    pages += [ROOT / "README.md", DOCS / "README.md", ROOT / "scenarios/README.md"]
+    pages += [ROOT / "README.md", ROOT / "CHANGELOG.md", DOCS / "README.md", ROOT / "scenarios/README.md"]
     return [page for page in pages if GENERATED not in page.read_text()]
 
 

@@ -60,7 +60,7 @@ def unlisted_reports(directory):
 def mistakes():
     docs = sorted(DOCS.rglob("*.md"))
     reports = sorted((ROOT / "reports").rglob("*.md"))
-    wrapped = [*docs, ROOT / "README.md", ROOT / "SECURITY.md", ROOT / "scenarios/README.md"]
+    wrapped = [*docs, ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "SECURITY.md", ROOT / "scenarios/README.md"]
     readmes = [page for top in SOURCES for page in (ROOT / top).rglob("README.md")]
     for page in sorted({*wrapped, ROOT / "CONTRIBUTING.md", *readmes, *reports}):
         yield from broken_links(page)

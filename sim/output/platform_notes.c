@@ -332,7 +332,7 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
     struct printed_command command =
         printed_command_of_run(s, &journal->options.seed, NULL, &journal->options.apps);
     struct run_inputs inputs = run_inputs_of(NULL, &journal->options.apps, s, journal->mem);
-    inputs.on = platform_names[ON_SIM_ETCD];
+    inputs.on = "sim:etcd";
     command.inputs = &inputs;
     printed_command_write(&command, out);
     buf_add_str(out, "\n");

@@ -167,10 +167,11 @@ static void check_presence(struct journal *journal, struct subject s, bool needs
     if (faults_are_drawn(journal) && is_without_faults(journal)) {
         rule_exempted(journal, RULE_FAULT_MET, EXEMPTION_RECORDED_WITHOUT_FAULTS);
     } else if (faults_are_drawn(journal)) {
-        add_evidence(
-            journal,
-            text_printf(journal->mem, "%s still running when the first fault begins", s.name),
-            is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);
+        add_evidence(journal,
+                     text_printf(journal->mem, "%s still running when the first fault begins%s",
+                                 s.name,
+                                 journal->member_count > 0 ? ", and trying to connect" : ""),
+                     is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);
     } else if (has_exited && fault_ns != INT64_MAX) {
         fail_unmet(journal,
                    text_printf(journal->mem, "%s exited at %ss, before the first fault at %ss",

@@ -54,7 +54,8 @@ static void test_a_campaign_needs_one_run_in_which_it_meets_a_random_fault(void 
 {
     (void)state;
     write_file("t.yaml", HEAD "nemesis: {crash: {mean-every: 3s}}\n");
-    assert_int_equal(run("run t.yaml -- " GET), 0);
+    assert_int_equal(run("run t.yaml -- " GET), 6);
+    assert_says("not seen: the application still running when the first fault begins");
     assert_int_equal(run("campaign t.yaml --seeds 1..3 -- " GET), 6);
     assert_says("no run had\n  t: the application still running when the first fault begins");
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --shard 1/2 --db 1.db -- " GET), 0);
@@ -260,7 +261,8 @@ static void test_writes_to_an_isolated_leader_are_no_outage_beside_an_applicatio
                "version: 2\nscenario: t\nmembers: 3\napps: {w: {}}\nuntil: 9s\n"
                "nemesis: {partition: {mean-every: 4s, for: 20s, kinds: [burst], hits: members}}\n");
     for (int seed = 1; seed <= 3; seed++) {
-        assert_int_equal(shell("%s run t.yaml --seed %d --app w='sleep 99'", QUORATE_BIN, seed), 0);
+        assert_int_equal(shell("%s run t.yaml --seed %d --app w='sleep 99'", QUORATE_BIN, seed), 6);
+        assert_says("w still running when the first fault begins, and trying to connect");
         assert_null(strstr(output, "no request succeed"));
         assert_null(strstr(output, "no writes at the end"));
         assert_null(strstr(output, "commands waited"));

@@ -36,6 +36,12 @@ static inline void setup(struct fixture *f, const char *text, bool record)
     f->run = run_new(f->s, &options);
 }
 
+/* Lets the gaps of the run decide its verdict, as `quorate run` does. To be called before `go`. */
+static inline void stand_alone(struct fixture *f)
+{
+    f->run->journal->options.stands_alone = true;
+}
+
 static inline void go(struct fixture *f)
 {
     run_go(f->run);

@@ -13,6 +13,17 @@ static void assert_no_caveat(const char *text)
     teardown(&f);
 }
 
+static void assert_gap(const char *text, const char *words)
+{
+    struct fixture f;
+    setup(&f, text, false);
+    stand_alone(&f);
+    go(&f);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_UNDECIDED);
+    assert_told(&f, words);
+    teardown(&f);
+}
+
 static void test_figure_without_a_name_needs_each_group_that_can_have_it(void **state)
 {
     (void)state;
@@ -123,8 +134,9 @@ static void test_step_that_never_fires_or_finishes_is_named(void **state)
 #define CALM THREE "probe: {put: 1s}\nuntil: 3s\ntimeline:\n"
     assert_ends(CALM "  - {when: leader == none, each: true, ctl: get a, expect: ok}\n",
                 VERDICT_UNDECIDED, "was never true");
-    assert_ends(CALM "  - {when: leader == none, each: true, crash: n1}\n", VERDICT_PASS,
-                "was never true");
+    assert_gap(CALM "  - {when: leader == none, each: true, crash: n1}\n",
+               "line 8: \"crash n1\" never took effect");
+    BROKEN(RULE_NO_GAP);
     assert_ends(CALM "  - {at: 0s, pause: n3}\n  - {every: 1s, ctl: get a, via: n3, expect: ok}\n",
                 VERDICT_UNDECIDED, "had not finished once");
     assert_ends(CALM "  - {every: 1s, ctl: watch a, expect: {contains: PUT}}\n", VERDICT_UNMET,

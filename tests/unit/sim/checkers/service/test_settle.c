@@ -104,8 +104,41 @@ static void test_lost_members_excuse_only_if_no_quorum_is_left(void **state)
 #define WIPED(members) \
     HEAD "timeline: [" PUT ", {at: 1s, disk: {member: " members ", wipe: true}}]\n"
     play_hanging(WIPED("[n2, n3]"), "");
-    EXEMPTED(EXEMPTION_NO_QUORUM_LEFT);
+    EXEMPTED(EXEMPTION_QUORUM_DESTROYED);
     play_hanging(WIPED("n3"), WRONG);
+    BEYOND(EXEMPTION_QUORUM_DESTROYED);
+}
+
+static void assert_fingerprint_alone(const char *text, const char *fingerprint)
+{
+    struct fixture f;
+    setup(&f, text, false);
+    stand_alone(&f);
+    go(&f);
+    assert_string_equal(run_summary(f.run).fingerprint, fingerprint);
+    teardown(&f);
+}
+
+static void test_a_destroyed_quorum_is_a_gap_unless_the_scenario_expects_it(void **state)
+{
+    (void)state;
+    assert_fingerprint_alone(WIPED("[n2, n3]"), "run/gap");
+    assert_fingerprint_alone(
+        WIPED("[n2, n3]") "probe: {put: 100ms}\n"
+                          "expect: [{during: 1100ms .. end, writes: cannot}]\n",
+        "");
+    EXEMPTED(EXEMPTION_STALL_EXPECTED);
+    play_hanging(WIPED("n3") "budget: none\n", WRONG);
+    BEYOND(EXEMPTION_STALL_EXPECTED);
+}
+
+static void test_random_faults_may_leave_no_quorum(void **state)
+{
+    (void)state;
+#define RANDOM_FAULTS "nemesis: {cpu: {mean-every: 100ms, slow: 1ms}}\n"
+    assert_fingerprint_alone(WIPED("[n2, n3]") RANDOM_FAULTS, "");
+    EXEMPTED(EXEMPTION_NO_QUORUM_LEFT);
+    play_hanging(WIPED("n3") RANDOM_FAULTS, WRONG);
     BEYOND(EXEMPTION_NO_QUORUM_LEFT);
 }
 
@@ -191,6 +224,8 @@ int main(void)
         cmocka_unit_test(test_progress_is_still_demanded_beside_etcd_3_4),
         cmocka_unit_test(test_without_a_budget_only_damage_beyond_it_excuses),
         cmocka_unit_test(test_lost_members_excuse_only_if_no_quorum_is_left),
+        cmocka_unit_test(test_a_destroyed_quorum_is_a_gap_unless_the_scenario_expects_it),
+        cmocka_unit_test(test_random_faults_may_leave_no_quorum),
         cmocka_unit_test(test_only_an_alarm_of_the_load_is_disarmed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -236,8 +236,9 @@ class Conditions(Case):
   - unanswered(w, Put, "a")
   - served(w, WatchEvent, "k")
   - served(w, Put)
-  - {after: 1s, when: 'sent(w, Put)'}""")
-        self.assertEqual(re.findall("never seen: (.*)", self.said), ["served(w, Put)", "sent(w, Put), after 1s"])
+  - {after: 1s, when: 'sent(w, Put)'}""", code=UNDECIDED)
+        self.assertEqual(re.findall(r"(?m)never seen: ([^;\n]*)$", self.said),
+                         ["served(w, Put)", "sent(w, Put), after 1s"])
 
 
 class Control(Case):

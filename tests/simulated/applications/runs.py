@@ -19,6 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 SIGNS = "ready: ^up, leads: ^leading, yields: ^following"
 # Instance N leads from the second N on, for APP_TERM seconds.
 TURNS = "w=echo up; sleep $QUORATE_INSTANCE; echo leading; sleep $APP_TERM; echo following; sleep 999"
+LEADERS = "until: 10s\nexpect: [{at: end, most-leaders: %d}]"
 FIRST_LEADS = "w=echo up; [ $QUORATE_INSTANCE = 1 ] && echo leading; sleep 999"
 
 
@@ -70,7 +71,8 @@ class Steps(Case):
     def test_figures_follow_from_the_lines(self):
         # most leaders, time with several, changes, time without one, its longest part
         for term, figures in (("0.5", (1, 0, 2, 75, 65)), ("1.5", (2, 10, 2, 55, 55)), ("99", (3, 80, 2, 0, 0))):
-            file = self.scenario(f"w: {{instances: 3, {SIGNS}, env: {{APP_TERM: {term}}}}}")
+            file = self.scenario(f"w: {{instances: 3, {SIGNS}, env: {{APP_TERM: {term}}}}}",
+                                 more=LEADERS % figures[0])
             self.assertEqual(self.figures(file, TURNS), figures)
         file = self.scenario(f"w: {{instances: 2, {SIGNS}}}", more="until: 10s\nexpect: [{at: end, most-leaders: 0}]")
         self.assertEqual(self.figures(file, "w=echo up; sleep 99"), (0, 0, 0, 100, 100))
@@ -83,10 +85,10 @@ class Steps(Case):
         self.assertRegex(self.quorate("run", file, "--app", TURNS, code=7), r"w\.1 and w\.2 led from 2\.0\d+s to 4\.0")
 
     def test_a_paused_leader_counts_again_unless_it_yields_at_once(self):
-        for term, figures in (("3", (1, 0, 1, 55, 50)), ("99", (2, 45, 2, 5, 5))):
+        for term, more, figures in (("3", "until: 10s", (1, 0, 1, 55, 50)), ("99", LEADERS % 2, (2, 45, 2, 5, 5))):
             file = self.scenario(f"w: {{instances: 2, {SIGNS}, env: {{APP_TERM: {term}}}}}",
-                                 "at: 1500ms, pause: w.leader, for: 4s")
-            self.assertEqual(self.figures(file, TURNS), figures)
+                                 "at: 1500ms, pause: w.leader, for: 4s", more=more)
+            self.assertEqual(self.figures(file, TURNS.replace("up;", "up; quoratectl put a 1;")), figures)
 
     def test_steps_end_and_start_instances_and_the_directory_stays(self):
         file = self.scenario("w: {instances: 2, running: 1}", "at: 1s, start: w.2", "at: 2s, crash: w.1, for: 1s",
@@ -149,7 +151,7 @@ class Steps(Case):
                       "w.leader == none"]
         file = self.scenario(f"w: {{instances: 2, {SIGNS}, env: {{APP_TERM: 2}}}}",
                              *(f"when: '{condition}', within: 2s" for condition in conditions),
-                             more="sites: {a: [n1, w.1], b: [w.2]}")
+                             more="sites: {a: [n1, w.1], b: [w.2]}\nexpect: [{at: end, most-leaders: 2}]")
         said = self.quorate("run", file, "--app", TURNS, "--story")
         self.assertEqual(re.findall(r"(\d)\.\d+ +step +now", said), list("01234"))
 
@@ -208,16 +210,17 @@ class Steps(Case):
     def test_the_nemesis_hits_whom_it_may_and_its_run_can_be_recorded(self):
         kinds = {"crash": "", "power-off": "", "pause": "", "partition": "", "link": ", delay: 1s", "cpu": ", slow: 5ms",
                  "clock": ", jump: 1s"}
+        app = FIRST_LEADS.replace("sleep", "quoratectl get a; sleep")
         for hits, expected in (("", {"n", "w"}), (", hits: members", {"n"}), (", hits: w.2", {"w"})):
             nemesis = ", ".join(f"{kind}: {{mean-every: 3s, for: 1s{keys}{hits}}}" for kind, keys in kinds.items())
             file = self.scenario(f"w: {{instances: 2, {SIGNS}}}", members=3, more=f"until: 20s\nnemesis: {{{nemesis}}}")
-            self.events(file, FIRST_LEADS)
+            self.events(file, app)
             with sqlite3.connect(self.dir / "r.db") as db:
                 faults = db.execute("SELECT kind, target FROM fault WHERE kind NOT IN ('settle', 'start')").fetchall()
             self.assertEqual({"w" if "w." in target else "n" for _, target in faults}, expected)
         self.assertEqual({kind for kind, target in faults if "w.2" in target and "w.1" not in target}, set(kinds))
-        self.assertIn("reproduces the run", self.quorate("record", file, "--app", FIRST_LEADS, "-o", "recorded.yaml"))
-        self.assertEqual(self.events("recorded.yaml", FIRST_LEADS), self.events(file, FIRST_LEADS))
+        self.assertIn("reproduces the run", self.quorate("record", file, "--app", app, "-o", "recorded.yaml"))
+        self.assertEqual(self.events("recorded.yaml", app), self.events(file, app))
 
     def test_an_instance_is_slowed_only_while_it_never_sleeps(self):
         (self.dir / "busy.py").write_text("""import os, sys, time

@@ -23,7 +23,7 @@ class Case(BaseCase):
 
     def assert_take(self, seconds, commands, after=(), **how):
         for command in commands:
-            said = self.story(*after, f"ctl: '{command}', via: n1", **how)
+            said = self.story(*after, f"ctl: '{command}', via: n1, optional: true", **how)
             number, unit = re.findall(r"^ +[\d.]+ +op .* ([\d.]+)(ms|s)[ \d-]*$", said, re.M)[-1]
             self.assertAlmostEqual(float(number) / (1000 if unit == "ms" else 1), seconds, delta=0.1, msg=said)
 

@@ -10,7 +10,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import INVALID, QUORATE, UNMET, UNSAFE, BaseCase
+from support.case import INVALID, QUORATE, UNDECIDED, UNMET, UNSAFE, BaseCase
 
 ETCD = "--on=sim:etcd"
 
@@ -331,7 +331,8 @@ class Configurations(Case):
 
     def test_a_torn_wal_is_repaired(self):
         """About one seed in five leaves a record that needs the repair. The search ends with the first one."""
-        logs = (self.quorate("run", "hunt-wal-repair", ETCD, f"--seed={seed}", "--trace") for seed in range(1, 41))
+        logs = (self.quorate("run", "hunt-wal-repair", ETCD, f"--seed={seed}", "--trace", or_code=UNDECIDED)
+                for seed in range(1, 41))
         self.assertTrue(any('"msg":"repaired"' in log for log in logs))
 
 

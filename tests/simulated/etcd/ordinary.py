@@ -33,8 +33,8 @@ def scenario(features):
     if "learner" in features:
         lines.append("learners: [n4]")
     if "tls" in features:
-        # Proxies cannot connect to members that demand certificates of clients.
-        lines.append("tls: members" if "proxy" in features else "tls: true")
+        # Quorate's clients have no TLS in the simulator, and proxies have no certificate.
+        lines.append("tls: members")
     if "proxy" in features:
         lines += ["apps: {proxy: {tool: grpc-proxy}}",
                   "load: {endpoints: proxy, mix: {put: 1, get: 1}, rate: 10/s open, timeout: 1s}"]

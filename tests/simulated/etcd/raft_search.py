@@ -146,7 +146,7 @@ class Summary(Case):
     def test_the_campaign_reaches_all_of_them_on_quorated(self):
         times = collections.Counter()
         for seed in range(1, 5):
-            times.update(self.situations("raft", f"--seeds={seed}..{seed}"))
+            times.update(self.situations("raft", "--on=sim", f"--seeds={seed}..{seed}"))
             if all(times.values()):
                 break
         self.assertNotIn(0, times.values(), times)

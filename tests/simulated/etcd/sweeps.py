@@ -1,5 +1,6 @@
 """Sweeps, the relay, `reaches`, and tables in a campaign: sweeps.py QUORATE [TEST]."""
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -149,7 +150,7 @@ class Tables(Case):
 
     def test_cases_with_the_same_step_left_out_share_one_line(self):
         file = self.scenario("vary: {size: [a, b, c]}\ntimeline: [{ctl: put a 1}, {crash: n3}, {crash: n3}]")
-        self.assertRegex(self.quorate("campaign", file, "--seeds=1..2", "--jobs=1"),
+        self.assertRegex(self.quorate("campaign", file, "--seeds=1..2", "--jobs=1", code=UNDECIDED),
                          r"NOT done as written\n  s.a, and the next 2 cases\n    6 runs: .* hit no member\n\n")
 
     def test_the_summary_has_no_row_for_each_case_that_has_not_run(self):
@@ -247,7 +248,11 @@ until: 12s
         return self.scenario(self.PAUSE + "reaches:" + "".join(f"\n  - {item}" for item in items))
 
     def reach(self, case, *items, options=()):
-        return self.json("run", self.file(*items), f"--case={case}", *options)["reach"]
+        """A whole run passes only if it has seen all events."""
+        done = self.attempt("run", self.file(*items), f"--case={case}", "--json", *options, code=0, or_code=UNDECIDED)
+        reach = json.loads(done.stdout)["reach"]
+        self.assertEqual(done.returncode, 0 if reach == "reached" or options else UNDECIDED)
+        return reach
 
     def test_an_event_counts_only_in_its_interval(self):
         self.assertEqual(self.reach("long", self.SUCCESSOR), "reached")
@@ -270,20 +275,22 @@ until: 12s
         waits = self.scenario("""timeline: [{when: 'printed(n1, "elected")'}]""")
         self.assertIn("reads the log of etcd or a store", self.quorate("run", waits, code=INVALID))
 
-    def test_a_miss_is_shown_and_changes_nothing_else(self):
+    def test_a_miss_is_shown_and_changes_only_the_verdict(self):
         plain = self.json("run", self.scenario(self.PAUSE), "--case=short")
-        missed = self.json("run", self.file(self.SUCCESSOR), "--case=short")
+        missed = self.json("run", self.file(self.SUCCESSOR), "--case=short", code=UNDECIDED)
         self.assertNotIn("reach", plain)
-        for key in "verdict", "trace_hash", "outcome":
+        for key in "trace_hash", "outcome":
             self.assertEqual(missed[key], plain[key])
         for options in [], ["--brief"], ["--verbose"]:
-            self.assertRegex(self.quorate("run", "s.yaml", "--case=short", *options), r"reached +NO.*\n +line 9: never seen: election")
+            self.assertRegex(self.quorate("run", "s.yaml", "--case=short", *options, code=UNDECIDED),
+                             r"reached +NO.*\n +line 9: never seen: election")
 
     def test_a_campaign_gives_the_share(self):
         words = "campaign", self.file(self.SUCCESSOR), "--seeds=1..2", "--jobs=1"
         for form in "--brief", "--verbose":
-            self.assertIn("1 of 2 scripted cases (50%), in 2 of 4 runs\n  not reached: s.short\n", self.quorate(*words, form))
-        self.assertEqual(self.json(*words, "--db=r.db")["reach"], {
+            self.assertIn("1 of 2 scripted cases (50%), in 2 of 4 runs\n  not reached: s.short\n",
+                          self.quorate(*words, form, code=UNDECIDED))
+        self.assertEqual(self.json(*words, "--db=r.db", code=UNDECIDED)["reach"], {
             "cases": 2, "cases_reached": 1, "cases_unchecked": 0, "runs": 4, "runs_reached": 2, "not_reached": ["s.short"]})
         with contextlib.closing(sqlite3.connect("r.db")) as db:
             self.assertEqual(db.execute((ROOT / "reports/queries/reached.sql").read_text()).fetchall(), [("built-in", 2, 1, 50, 4, 2)])
@@ -357,20 +364,23 @@ timeline:
 
     def test_a_step_with_a_time_limit_gives_up_without_a_failure(self):
         steps = "timeline: [{crash: {member: n1, op: mkdir%s}, for: 10ms, as: fault}, {after: fault.end, ctl: put a 1, expect: ok}]"
-        self.assertIn("was not reached within its time limit", self.quorate("run", self.scenario(FAST + steps % ", within: 1s", 1), ETCD))
+        self.quorate("run", self.scenario(FAST + steps % ", within: 1s", 1), ETCD, code=UNDECIDED)
+        optional = steps.replace("as: fault", "as: fault, optional: true") % ", within: 1s"
+        self.assertIn("was not reached within its time limit", self.quorate("run", self.scenario(FAST + optional, 1), ETCD))
         self.assertIn("this platform has no failpoints", self.quorate("run", "s.yaml"))
         self.quorate("run", self.scenario(FAST + steps % "", 1), ETCD, code=UNDECIDED)
         self.assertIn("longer than 0s", self.quorate("run", self.scenario(FAST + steps % ", within: 0s", 1), ETCD, code=INVALID))
         self.quorate("run", self.scenario(FAST + steps % ", within: 1s, distinct: true", 1), code=INVALID)
 
     def test_the_summary_warns_of_a_table_that_never_reaches_its_failpoint(self):
-        def summary(files):
+        def summary(files, optional="false", code=0):
             file = self.scenario(FAST + """rounds: {cases: 2}
 vary: {file: %s}
-timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s}, for: 10ms},
-           {at: 0s, ctl: put a 1}, {at: 1s, ctl: put a 2}]""" % files, 1)
-            return self.quorate("campaign", file, ETCD, "--seeds=1..1", "--jobs=1", "--brief")
-        self.assertRegex(summary("[wall, wale]"), "2 have run, 2 without their fault.*\nwarning: no case of s has reached")
+timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s}, for: 10ms, optional: %s},
+           {at: 0s, ctl: put a 1}, {at: 1s, ctl: put a 2}]""" % (files, optional), 1)
+            return self.quorate("campaign", file, ETCD, "--seeds=1..1", "--jobs=1", "--brief", code=code)
+        self.assertIn("never took effect", summary("[wall, wale]", code=UNDECIDED))
+        self.assertRegex(summary("[wall, wale]", "true"), "2 have run, 2 without their fault.*\nwarning: no case of s has reached")
         self.assertRegex(summary("[wall, wal]"), "2 have run, 1 without their fault.*\n(?!warning)")
 
     def test_a_relay_reads_all_keys_and_finds_each_temporary_file_that_its_restart_removes(self):
@@ -483,7 +493,8 @@ reaches: [{{at: held}}]""", 1)
         self.assertEqual(done["sweeps"], [{"name": "s", "points": 5, "listed": 9}])  # create, three writes, and rename
         self.assertEqual((done["runs"], done["reach"]["cases_reached"]), (2, 2))
         self.assertIn("may have more than its 2 points", self.quorate(*campaign("2..2", "data/")))
-        self.assertRegex(self.quorate(*campaign("1..2", "absent")), r"0 of 2 scripted cases[^$]*never reached its failpoint")
+        self.assertRegex(self.quorate(*campaign("1..2", "absent"), code=UNDECIDED),
+                         r"0 of 2 scripted cases[^$]*never reached its failpoint")
 
 
 if __name__ == "__main__":

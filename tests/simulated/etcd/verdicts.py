@@ -183,7 +183,7 @@ class Known(Case):
         self.assertEqual(bugs(self.run_json(file, ETCD)), {"negative-watch-drops-events"})
 
     def test_quorated_hashes_at_the_compacted_revision(self):
-        self.assertEqual(self.run_json(BUGS / "etcd-hash-refuses-compacted-revision.yaml")["verdict"], "pass")
+        self.assertEqual(self.run_json(BUGS / "etcd-hash-refuses-compacted-revision.yaml", "--on=sim")["verdict"], "pass")
 
     def test_an_alarm_that_skips_permissions_is_recognised_for_calls_that_name_no_key(self):
         for call in "LeaseRevoke: {ID: 7}", "Unlock: {key: a}":

@@ -154,7 +154,7 @@ class Files(Case):
 
 class Inputs(Case):
     def test_a_tool_that_came_later_is_hidden_and_one_that_is_gone_is_named(self):
-        file = self.scenario(ONE + "\nload: {rate: 5/s}\nnemesis: {recovery: {mean-every: 1h}}\nuntil: 1s")
+        file = self.scenario(ONE + "\nload: {rate: 5/s}\nnemesis: {recovery: {mean-every: 1h}, optional: true}\nuntil: 1s")
         on = "--on", f"sim:etcd={shutil.copy(shutil.which('etcd'), self.dir)}"
         self.quorate("run", file, *on, *DB)
         (self.dir / "etcdctl").symlink_to(shutil.which("etcdctl"))

@@ -63,7 +63,7 @@ class FaultEnds(Case):
         self.assertEqual(self.faults(), [("crash", 1, 3)])
 
     def test_a_pause_of_a_member_that_is_down_has_no_duration(self):
-        self.scenario(THREE + "until: 4s", "at: 1s, crash: n3", "at: 2s, pause: n3", "at: 3s, start: n3")
+        self.scenario(THREE + "until: 4s", "at: 1s, crash: n3", "at: 2s, pause: n3, optional: true", "at: 3s, start: n3")
         self.run_it("--db", "r.db")
         self.assertEqual(self.faults(), [("crash", 1, 3), ("pause", 2, 2)])
 

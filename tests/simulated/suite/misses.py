@@ -51,7 +51,8 @@ class Situations(MissesCase):
         for text in said, self.read("quorate-results/junit.xml"), self.read("quorate-results/report/index.html"):
             self.assertRegex(text, r"line 10: never seen: election\(n2\)")
         self.shell("quorate merge --verdict -o all.db quorate-results/results.db", UNDECIDED)
-        self.shell("quorate run a.yaml && quorate campaign a.yaml --seeds 1")
+        self.shell("quorate run a.yaml", UNDECIDED)
+        self.shell("quorate campaign a.yaml --seeds 1", UNDECIDED)
 
     def test_each_case_needs_each_of_its_faults_in_some_run(self):
         crash = "{at: 1s, crash: n2, for: 1s}"
@@ -124,7 +125,8 @@ class Situations(MissesCase):
 class Shards(MissesCase):
     def test_one_shard_that_gets_there_is_enough(self):
         self.scenario("a", "until: 2s\nprobe: {put: 500ms}\nreaches: [leader == n1]", members=3)
-        reached = {json.loads(self.shell(f"quorate run a.yaml --json --seed {seed}"))["reach"]: seed for seed in range(1, 9)}
+        reached = {json.loads(self.attempt("run", "a.yaml", "--json", "--seed", seed).stdout)["reach"]: seed
+                   for seed in range(1, 9)}
         first, last = sorted(reached.values())
         self.write("quorate.yaml", f"tests: {{t: {{scenarios: a, seeds: {first}..{last}}}}}")
         shards = last - first + 1

@@ -167,11 +167,11 @@ class NotTested(Case):
     def test_a_file_that_was_asked_for_and_cannot_run_keeps_a_campaign_from_passing(self):
         self.scenario("all/good")
         self.shell("quorate campaign all --seeds 1")
-        self.assertIn("NOT TESTED  questions/new-authority", self.shell("quorate campaign all new-authority --seeds 1 --on sim", UNDECIDED))
+        self.assertIn("NOT TESTED  new-authority.right", self.shell("quorate campaign all new-authority --seeds 1 --on sim", UNDECIDED))
         self.shell("cp all/good.yaml all/hidden.txt")
         self.assertIn("NOT TESTED  all/hidden.txt", self.shell("quorate campaign all --seeds 1", UNDECIDED))
         self.shell("rm all/hidden.txt")
-        self.scenario("all/secure", "tls: true\n" + HEALTHY)
+        self.scenario("all/secure", "tls: members\n" + HEALTHY)
         self.assertIn("NOT TESTED  secure", self.shell("quorate campaign all --seeds 1", UNDECIDED))
         self.shell("quorate campaign all --on sim:etcd")
 

@@ -7,7 +7,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import ROOT, BaseCase
+from support.case import ROOT, UNDECIDED, BaseCase
 
 QUESTION = str(ROOT / "scenarios/questions/new-authority.yaml")
 SIMULATED = "--on", "sim:etcd"
@@ -25,8 +25,8 @@ class Case(BaseCase):
         super().setUp()
         self.env["TMPDIR"] = str(self.dir)
 
-    def scenario(self, *steps, members=3, head=""):
-        keys = f"members: {members}\ntls: true\nsettle: 2m\n{head}"
+    def scenario(self, *steps, members=3, head="", tls="members"):
+        keys = f"members: {members}\ntls: {tls}\nsettle: 2m\n{head}"
         return self.write_scenario(keys, "at: 0s", *steps, name="own")
 
     def plain(self, text, members="[n1, n2, n3]"):
@@ -44,9 +44,14 @@ def caveats(run, kind):
 
 class Members(Case):
     def test_what_cannot_run_is_refused_with_its_line(self):
-        file = self.scenario("expire-certificate: clients")
+        file = self.scenario("expire-certificate: clients", tls="true")
         self.assertRegex(self.quorate("run", file, code=2), r"own.yaml:4:\d+: `tls`.*--on sim:etcd")
         self.assertRegex(self.quorate("run", file, *SIMULATED, code=2), r"own.yaml:9:\d+: `clients`.*--on etcd")
+
+    def test_tls_of_clients_is_a_gap_without_an_application(self):
+        file = self.scenario("ctl: put a 1", members=1, tls="true")
+        self.assertIn("line 4: only members use TLS", self.quorate("run", file, *SIMULATED, code=UNDECIDED))
+        self.quorate("run", self.scenario("ctl: put a 1", members=1), *SIMULATED)
 
     def test_expired_certificates_stop_the_cluster_only_after_a_restart_and_the_run_repeats(self):
         file = self.scenario("expire-certificate: all, as: expired", "ctl: put a 1, expect: ok",

@@ -58,7 +58,8 @@ static void test_gitlab_gets_a_code_quality_report(void **state)
 static void test_gitlab_and_csv_list_what_was_not_done(void **state)
 {
     (void)state;
-    write_file("idle.yaml", HEAD "scenario: idle\ntimeline: [{at: 1s, crash: follower}]\n");
+    write_file("idle.yaml",
+               HEAD "scenario: idle\ntimeline: [{at: 1s, crash: follower, optional: true}]\n");
     assert_int_equal(quorate("campaign idle.yaml --seeds 1 --code-quality idle.json"), 0);
     read_output("idle.json");
     assert_says("hit no member\",\"check_name\":\"not done as written\"");

@@ -137,8 +137,8 @@ static void test_assertions_of_an_sdk_are_judged_by_their_type(void **state)
     (void)state;
     write_file("t.yaml", ALONE "apps: {job: {exit: 0}}\n");
     assert_job(ASSERTION("always", true, true, true), 0, "1 of 1 seen");
-    assert_job(ASSERTION("always", false, true, false), 0, "not seen: job reaches \"one owner\"");
-    assert_job(ASSERTION("sometimes", true, true, false), 0, "not seen: job satisfies");
+    assert_job(ASSERTION("always", false, true, false), 6, "not seen: job reaches \"one owner\"");
+    assert_job(ASSERTION("sometimes", true, true, false), 6, "not seen: job satisfies");
     assert_job(ASSERTION("sometimes", true, true, true) ASSERTION("sometimes", true, true, false),
                0, "1 of 1 seen");
     assert_job(ASSERTION("reachability", true, true, true), 0, "1 of 1 seen");

@@ -79,10 +79,11 @@ static void test_a_full_disk_is_undecided_unless_a_write_succeeds(void **state)
 #define FULL "{at: 2s, disk: {member: all, full: 1KB}, for: 15s}"
     (void)state;
     assert_run("", AROUND FULL, AT_MOST_2S, UNDECIDED, "(a full or failed disk)");
-    assert_run("", AROUND "{at: 2s, disk: {member: n3, full: 1KB}, for: 15s}", AT_MOST_2S, PASS,
-               "");
+    assert_run("", AROUND "{at: 2s, disk: {member: n3, full: 1KB}, for: 15s, optional: true}",
+               AT_MOST_2S, PASS, "");
     assert_run("",
-               AROUND "{at: 2s, disk: {member: all, full: 1GiB}, for: 15s}, {at: 3s, ctl: put b 1}",
+               AROUND "{at: 2s, disk: {member: all, full: 1GiB}, for: 15s, optional: true}, "
+                      "{at: 3s, ctl: put b 1}",
                AT_MOST_2S, PASS, "");
 }
 

@@ -111,7 +111,7 @@ static void test_shrink_and_report_keep_the_image(void **state)
     make_bundle("{" ROOT ", " PROCESS "}");
     assert_int_equal(quorate("run w.yaml --db s.db --image w=b"), 7);
     assert_int_equal(quorate("report --db s.db --markdown --image w=b"), 0);
-    assert_says("quorate run scenario.yaml --seed 1 --image w=b\n");
+    assert_says("quorate run scenario.yaml --seed 1 --on sim --image w=b\n");
     assert_int_equal(quorate("shrink --db s.db --jobs 1 -o small.yaml --image w=b"), 0);
     assert_says("quorate run small.yaml --image w=b ");
 }

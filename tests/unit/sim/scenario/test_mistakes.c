@@ -107,8 +107,8 @@ static void test_unsupported_yaml_is_refused(void **state)
     (void)state;
     assert_mistakes(
         "a: 1\na: 2\n",
-        "t.yaml:1:1: unknown key \"a\"; known here: version, scenario, "
-        "about, answer, symptoms, members, flags, configuration, dns, pods, leader, boot, gc, "
+        "t.yaml:1:1: unknown key \"a\"; known here: version, scenario, on, about, answer, "
+        "symptoms, members, flags, optional-flags, configuration, dns, pods, leader, boot, gc, "
         "probe, timeline, until, control, runbook, hosts, localhost, outcome, known-stalls, "
         "settle, audit, expect, reaches, sweep, vary, load, apps, nemesis, swarm, avoid, budget, "
         "discovery, tls, "

@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 40, experimental-snapshot-catchup-entries: 5, wal-segment-bytes: 16384}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 load: {clients: 4, mix: {put: 3, get: 1}, rate: 40/s, values: 1KiB, keys: {count: 40}, endpoints: [n1, n2]}
 timeline:
   - {at: 1s, power-off: n3, as: away}

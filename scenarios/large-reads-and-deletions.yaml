@@ -8,6 +8,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 4, snapshot-count: 100, experimental-snapshot-catchup-entries: 20}
+optional-flags: [snapshot-catchup-entries, max-turn-keys]
 load:
   - {clients: 6, mix: {put: 60, get: 5, list: 6, clear: 1}, rate: 400/s, keys: {count: 60}, values: 10B..2KiB}
   - {clients: 2, mix: {put: 30, delete: 2, list: 2, clear: 1}, keys: {count: 200}, rate: 200/s}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 80, experimental-snapshot-catchup-entries: 5, log-memory-bytes: 4096, wal-segment-bytes: 500000}
+optional-flags: [snapshot-catchup-entries, log-memory-bytes, wal-segment-bytes]
 load:
   - {clients: 2, mix: {put: 1}, keys: 20, values: 32KiB..48KiB, rate: 30/s}
   - {clients: 2, mix: {get: 2, get-serializable: 2, txn: 1, lease: 1, watch: 1}, keys: 20, rate: 10/s}

@@ -5,6 +5,7 @@ about: |
   and are cut off. Changes overlap, and members return with newer terms, far more often than in `nightly`.
 members: 4..6
 flags: {election-timeout: 250, heartbeat-interval: 25, pre-vote: false, strict-reconfig-check: false, max-learners: 3}
+optional-flags: [max-learners]
 machines: {latency: 10ms, sync: 20ms}
 load: {clients: 2, rate: 20/s}
 nemesis:

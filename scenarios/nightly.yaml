@@ -7,6 +7,7 @@ about: |
 members: 1..7
 swarm: {wide: 1, medium: 80, narrow: 70, calm: 25, storm: 95, long: 24, recovery: 30}
 flags: {max-learners: 3, bcrypt-cost: 4}
+optional-flags: [max-learners]
 load:
   - clients: 4
     mix: {put: 30, get: 30, get-serializable: 10, delete: 5, list: 3, clear: 1, txn: 10, watch: 5}

@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {log-memory-bytes: 1000, wal-segment-bytes: 16384}
+optional-flags: [log-memory-bytes, wal-segment-bytes]
 load: {clients: 4, mix: {put: 3, get: 1}, rate: 100/s, values: 1KiB, keys: {count: 40}, endpoints: [n1, n2]}
 timeline:
   - {at: 1s, power-off: n3, as: away}

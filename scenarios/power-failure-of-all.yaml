@@ -8,6 +8,7 @@ about: |
   deleted.
 members: [n1, n2, n3]
 flags: {wal-segment-bytes: 4096, snapshot-count: 60, experimental-snapshot-catchup-entries: 20}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 load: {clients: 4, mix: {put: 3, get: 1}, keys: {count: 20}, rate: 200/s}
 timeline:
   - {at: 0s, disk: {member: [n1, n2, n3], drop: 30%, tear: 30%, trash: 20%, names: 50%}}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {wal-segment-bytes: 1024, snapshot-count: 5, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 vary: {op: 1..40}
 timeline:
   - {when: "disk-ops(n1) == ${op}", within: 5s, power-off: n1, for: 1s}

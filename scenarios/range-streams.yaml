@@ -6,6 +6,7 @@ about: |
   membership changes. On etcd, RangeStream needs 3.7.
 members: 3
 flags: {max-turn-keys: 8}
+optional-flags: [max-turn-keys]
 load:
   - {clients: 2, mix: {random-stream: 2, random-put: 2, random-lease: 1}, keys: 4, rate: 4/s open}
   - {mix: {member-list: 1}, rate: 4/s open}

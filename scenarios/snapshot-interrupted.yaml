@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 100, experimental-snapshot-catchup-entries: 10}
+optional-flags: [snapshot-catchup-entries]
 load: {clients: 4, mix: {put: 1}, rate: 40/s, values: 8KiB, keys: {count: 60}, endpoints: [n1, n2]}
 vary:
   death:

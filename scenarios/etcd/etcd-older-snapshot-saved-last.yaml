@@ -8,6 +8,7 @@ members: [n1, n2, n3]
 leader: n1
 boot: quick
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, pause: {member: n3, in: wal.WAL.SaveSnapshot}, for: 2s, as: held}
   - {at: 10ms, calls: {Put: {key: a}, times: 25}, via: n1}

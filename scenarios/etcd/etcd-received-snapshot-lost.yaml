@@ -10,6 +10,7 @@ leader: n1
 machines: {file-system: ext4}
 boot: quick
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, partition: {isolate: n3}, for: 300ms}
   - {at: 10ms, calls: {Put: {key: a}, times: 30}, via: n1}

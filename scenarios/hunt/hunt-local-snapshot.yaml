@@ -11,6 +11,7 @@ vary:
                       experimental-snapshot-catchup-entries: 5}}
 members: 1
 flags: ${flags}
+optional-flags: [snapshot-catchup-entries]
 configuration: random
 load: mixed-writes
 timeline:

@@ -5,6 +5,7 @@ about: |
   One fault while a learner is added and joins by snapshot.
 members: [n1]
 flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 10, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 configuration: random
 load: mixed-writes
 timeline:

@@ -8,6 +8,7 @@ members: [n1, n2, n3]
 learners: [n4]
 flags: {heartbeat-interval: 100, election-timeout: 500, bcrypt-cost: 4, enable-v2: true, backend-batch-interval: 1s,
         snapshot-count: 10, experimental-snapshot-catchup-entries: 1, max-learners: 2}
+optional-flags: [snapshot-catchup-entries, enable-v2, max-learners]
 load: {mix: {random-edges: 1}, timeout: 300ms, endpoints: [n1, n2, n3, n4]}
 timeline:
   - {at: 500ms, partition: {isolate: n3}, keep: clients, for: 4500ms}

@@ -6,6 +6,7 @@ about: |
   lists how the responses of two builds differ.
 members: [n1]
 flags: {bcrypt-cost: 4, enable-v2: true}
+optional-flags: [enable-v2]
 load: {mix: {random-edges: 1}}
 avoid: known-bugs
 until: 30s

@@ -7,6 +7,7 @@ leader: n1
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 10, experimental-snapshot-catchup-entries: 1,
         initial-election-tick-advance: false}   # else n1 and n2 skip ticks when n3 returns, and may start an election
+optional-flags: [snapshot-catchup-entries]
 configuration: random
 load:
   - mixed-writes

@@ -4,7 +4,7 @@ on: sim:etcd
 about: |
   One fault while the leadership is transferred, between members that use TLS.
 leader: n1
-tls: true
+tls: where-possible
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 60, election-timeout: 300}
 configuration: random

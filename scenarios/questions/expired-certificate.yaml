@@ -13,7 +13,7 @@ answer: >
   subjectAltName,extendedKeyUsage -in FILE` shows all three.
 members: 3
 leader: n1
-tls: true
+tls: where-possible
 flags: {pre-vote: true}
 load: {name: app, endpoints: [n1, n2], mix: {put: 1}, rate: 5/s open, timeout: 1s}
 timeline:

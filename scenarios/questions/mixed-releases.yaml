@@ -9,6 +9,7 @@ answer: >
 members: 3
 leader: n1
 flags: {snapshot-count: 50, snapshot-catchup-entries: 10}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {name: keys, clients: 3, mix: {put: 4, get: 3, delete: 1, txn: 2, list: 1, watch: 1}, rate: 40/s open, timeout: 1s, retries: 10}
   - {name: leases, clients: 2, mix: {lease: 1, lock: 1}, rate: 2/s open}

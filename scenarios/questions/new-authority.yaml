@@ -13,7 +13,7 @@ answer: >
   14 s for new ones.
 members: 3
 leader: n1
-tls: true
+tls: where-possible
 vary:
   order: [right, no-restart, certificates-first]
 load:

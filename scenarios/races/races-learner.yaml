@@ -4,6 +4,7 @@ on: sim:etcd
 about: A learner joins a single member and is promoted. Both restart, and then one is forced into a new cluster.
 members: [n1]
 flags: {snapshot-count: 12, experimental-snapshot-catchup-entries: 2, election-timeout: 500}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {clients: 2, keys: {count: 4}, rate: 15/s open, timeout: 1s,
      mix: {put: 10, get: 4, delete: 2, lease: 1, random-maintenance: 4}}

@@ -4,6 +4,7 @@ on: sim:etcd
 about: Members join by snapshot, are promoted, updated and removed, and hand over the leadership.
 members: 3
 flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {clients: 3, keys: {count: 6}, rate: 40/s open, timeout: 1s,
      mix: {put: 10, get: 6, txn: 2, watch: 1, lease: 2, random-maintenance: 2}}

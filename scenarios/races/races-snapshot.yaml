@@ -8,6 +8,7 @@ members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 6, experimental-snapshot-catchup-entries: 1, experimental-compaction-batch-limit: 5,
         election-timeout: 500, bcrypt-cost: 4}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {name: writers, clients: 3, endpoints: [n1, n2], keys: {count: 6}, rate: 50/s open, timeout: 1s,
      mix: {put: 30, delete: 8, txn: 8, get: 10, lease: 3, random-lease: 3, random-compact: 3, random-users: 1}}

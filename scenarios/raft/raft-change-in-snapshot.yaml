@@ -8,6 +8,7 @@ leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
         strict-reconfig-check: false}
+optional-flags: [snapshot-catchup-entries]
 probe: {put: 200ms}
 timeline:
   - {at: 0s, partition: {isolate: n3}, as: cut}

@@ -8,6 +8,7 @@ leader: n1
 machines: {sync: 5ms, tcp-backoff: false}   # the snapshot follows the partition at once
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {mix: {put: 1}, rate: 30/s open, endpoints: [n1], timeout: 300ms}
   - {hold: watch, endpoints: [n3]}

@@ -12,6 +12,7 @@ members: [n1, n2, n3]
 leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, crash: n3}
   - {calls: {Put: {key: a}, times: 20}, via: n1}

@@ -66,6 +66,7 @@ leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8, experimental-snapshot-catchup-entries: 2,
         strict-reconfig-check: false, bcrypt-cost: 4}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, calls: "${before}", via: n1}
   - {if: state == no-members, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n1, expect: ok}

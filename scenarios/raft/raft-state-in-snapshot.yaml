@@ -9,6 +9,7 @@ leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
         strict-reconfig-check: false, bcrypt-cost: 4}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {hold: lease, ttl: 2s}
   - {mix: {get: 1}, keys: 1, rate: 8/s open, endpoints: [n3], timeout: 200ms}

@@ -9,6 +9,7 @@ machines: {latency: 8ms, sync: 8ms}
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
         strict-reconfig-check: false, max-learners: 2}
+optional-flags: [snapshot-catchup-entries, max-learners]
 load: {clients: 3, mix: {put: 1, get: 1}, keys: 2, rate: 20/s open, timeout: 200ms}
 nemesis:
   membership: {mean-every: 300ms, aim: [election, change],

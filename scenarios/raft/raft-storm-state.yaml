@@ -8,6 +8,7 @@ members: 3
 machines: {latency: 4ms, sync: 8ms}
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 6, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {clients: 3, mix: {put: 4, delete: 2, txn: 1, get: 2}, keys: 2, values: 10B..6KiB, rate: 25/s open, timeout: 200ms}
   - {mix: {lease: 1}, rate: 1/s, timeout: 200ms}

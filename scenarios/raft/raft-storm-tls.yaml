@@ -8,6 +8,7 @@ members: 3
 tls: true
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 load: {clients: 2, mix: {put: 1, get: 1}, keys: 2, rate: 20/s open, timeout: 200ms}
 apps:
   etcdctl: {tool: etcdctl, commands: [put, get, txn, watch]}

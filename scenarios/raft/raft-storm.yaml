@@ -9,6 +9,7 @@ machines: {latency: 6ms, sync: 8ms}
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
         strict-reconfig-check: false}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {clients: 3, mix: {put: 1, get: 1}, keys: 2, rate: 30/s open, timeout: 200ms}
   - {hold: lease, ttl: 2s}

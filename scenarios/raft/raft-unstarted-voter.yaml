@@ -6,6 +6,7 @@ members: [n1, n2, n3]
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
         strict-reconfig-check: false}
+optional-flags: [snapshot-catchup-entries]
 load: {clients: 2, mix: {put: 1, get: 1}, keys: 1, rate: 15/s open, timeout: 200ms}
 timeline:
   - {at: 0s, ctl: "member add n4 --peer-urls=${n4.peer}", expect: ok}

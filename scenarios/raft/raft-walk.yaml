@@ -6,6 +6,7 @@ members: 3..5
 machines: {latency: 4ms, sync: 8ms}
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+optional-flags: [snapshot-catchup-entries]
 load:
   - {clients: 3, mix: {put: 3, get: 1}, keys: 3, rate: 30/s open, timeout: 200ms}
   - {hold: watch, clients: 2}

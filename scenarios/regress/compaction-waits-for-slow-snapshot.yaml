@@ -5,6 +5,7 @@ about: |
   compaction.
 members: 3
 flags: {snapshot-count: 10, wal-segment-bytes: 4096, auto-compaction-retention: 200ms}
+optional-flags: [wal-segment-bytes]
 leader: n2
 probe: {put: 500ms}
 timeline:

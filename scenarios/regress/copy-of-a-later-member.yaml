@@ -10,6 +10,7 @@ vary:
     log: {count: 100000}
     snapshot: {count: 10}
 flags: {logger: zap, snapshot-count: "${count}", experimental-snapshot-catchup-entries: 5, wal-segment-bytes: 4096}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 probe: {put: 50ms}
 timeline:
   - {at: 1s, ctl: "member add n4 --peer-urls=${n4.peer}", expect: ok}

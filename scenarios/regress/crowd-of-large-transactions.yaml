@@ -5,6 +5,7 @@ about: |
   must be sent. A transaction whose 384 parts have very few bytes must be served, too.
 members: [n1]
 flags: {max-turn-keys: 250}
+optional-flags: [max-turn-keys]
 timeline:
   - {at: 500ms, ctl: put k v, expect: ok}
   - calls:

@@ -7,6 +7,7 @@ sites: {east: [n1, n2], west: [n3]}
 round-trip: {east <-> west: 250ms}
 leader: n1
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, crash: n3}
   - {via: n1, calls: [{Put: {key: a, value: {bytes: 1000000}}, times: 12}, {Put: {key: b}, times: 12}], expect: ok}

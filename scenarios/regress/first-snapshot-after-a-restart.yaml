@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {wal-segment-bytes: 4096, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 timeline:
   - {at: 0s, repeat: {times: 6, steps: [{after: 50ms, calls: {Put: {key: a, value: {bytes: 5000}}}}]}}
   - {at: 1s, calls: {Put: {key: a, value: {bytes: 3880}}}}

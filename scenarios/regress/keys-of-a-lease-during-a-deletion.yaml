@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 1}
+optional-flags: [max-turn-keys]
 timeline:
   - {at: 1s, calls: {LeaseGrant: {ID: 7, TTL: 600}}, expect: ok}
   - {repeat: {times: 60, steps: [{ctl: "put k${round} x --lease=7"}]}}

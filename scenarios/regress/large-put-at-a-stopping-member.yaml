@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {quota-backend-bytes: 16384, bcrypt-cost: 4, self-check: true}
+optional-flags: [self-check]
 timeline:
   - {at: 1s, ctl: "user add root:p", expect: ok}
   - {ctl: auth enable, expect: ok}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 vary: {large: [1, 4194304]}
 flags: {snapshot-count: 10, snapshot-catchup-entries: 1, large-snapshot-bytes: "${large}", self-check: true}
+optional-flags: [snapshot-catchup-entries, large-snapshot-bytes, self-check]
 load:
   - {clients: 3, mix: {put: 6, get: 1, get-serializable: 1}, keys: {count: 5}, rate: 30/s open, timeout: 500ms}
 timeline:

@@ -8,6 +8,7 @@ members: [n1, n2, n3]
 leader: n1
 vary: {large: [100000, 4000000], crash: [20s, 25s]}
 flags: {snapshot-catchup-entries: 1, large-snapshot-bytes: "${large}"}
+optional-flags: [snapshot-catchup-entries, large-snapshot-bytes]
 probe: {put: 500ms}
 # Some probes wait at n3 before the crash. Without this client, that time would count towards the outage.
 load: {name: writer, mix: {put: 1}, rate: 2/s open, endpoints: [n2]}

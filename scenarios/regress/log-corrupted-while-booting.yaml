@@ -5,6 +5,7 @@ about: |
   and gets the entries again from the leader, and the checks must allow that.
 members: [n1, n2, n3]
 flags: {wal-segment-bytes: 65536}
+optional-flags: [wal-segment-bytes]
 load:
   - clients: 2
     keys: {count: 10}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 5}
+optional-flags: [snapshot-catchup-entries]
 load: {endpoints: [n1], mix: {put: 1}, values: 2KiB, rate: 10/s}
 timeline:
   - {at: 1s, stop: n3, for: 15s}

@@ -5,6 +5,7 @@ about: |
   refused it as a member of the cluster before, and it exited with the advice to restore a backup.
 members: [n1, lost]
 flags: {max-learners: 2}
+optional-flags: [max-learners]
 timeline:
   - {at: 1s, crash: [n1, lost]}
   - {start: {member: n1, flags: {force-new-cluster: true}}, expect: {lost: 0}}

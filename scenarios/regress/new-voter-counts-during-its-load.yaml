@@ -6,6 +6,7 @@ about: |
 members: [n1]
 spares: [n2]
 flags: {snapshot-catchup-entries: 1, large-snapshot-bytes: 1}
+optional-flags: [snapshot-catchup-entries, large-snapshot-bytes]
 timeline:
   - {at: 0s, calls: {Put: {key: a}, times: 5}, via: n1}
   - {at: 1s, ctl: defrag, via: n1}

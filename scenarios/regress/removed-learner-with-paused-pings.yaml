@@ -8,6 +8,7 @@ members: [n1, n2, n3, n4, n5, n6]
 spares: [n7, n8, n9, n10, n11, n12, n13, n14, n15, n16, n17, n18, n19, n20, n21, n22, n23]
 machines: {latency: 15ms, sync: 40ms, tcp-backoff: false}   # as in the recorded run
 flags: {max-learners: 3, bcrypt-cost: 4, election-timeout: 250, heartbeat-interval: 50, pre-vote: false, strict-reconfig-check: true, max-append-entries: 1024, snapshot-count: 40, experimental-snapshot-catchup-entries: 5, wal-segment-bytes: 67108864, log-memory-bytes: 2097152, self-check: true, max-turn-keys: 1, experimental-compaction-batch-limit: 1, auto-compaction-retention: 200ms, experimental-corrupt-check-time: 500ms, max-txn-ops: 3, experimental-watch-progress-notify-interval: 200ms, experimental-lease-checkpoint-interval: 300ms}
+optional-flags: [snapshot-catchup-entries, lease-checkpoint-interval, log-memory-bytes, max-append-entries, max-learners, max-turn-keys, self-check, wal-segment-bytes]
 load:
   - name: focus
     clients: 3

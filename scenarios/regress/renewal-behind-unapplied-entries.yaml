@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 1}
+optional-flags: [max-turn-keys]
 timeline:
   - {at: 0s, repeat: {times: 100, steps: [{ctl: "put k${round} x"}]}}
   - {at: 1s, calls: {LeaseGrant: {ID: 7, TTL: 60}}, expect: ok}

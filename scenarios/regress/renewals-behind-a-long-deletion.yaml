@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 1}
+optional-flags: [max-turn-keys]
 load: {name: service, hold: lease, ttl: 2s, clients: 3}
 timeline:
   - {at: 0s, repeat: {times: 100, steps: [{ctl: "put k${round} x"}]}}

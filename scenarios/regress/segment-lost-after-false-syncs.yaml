@@ -5,6 +5,7 @@ about: |
   there again, but not all of them, so the member would rightly refuse to start. The others must make progress alone.
 members: [n1, n2, n3]
 flags: {wal-segment-bytes: 4096, snapshot-count: 100, experimental-snapshot-catchup-entries: 20}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 load:
   - clients: 2
     mix: {put: 100}

@@ -5,6 +5,7 @@ about: |
   durable, so the restarted member must renew it before it acknowledges entries in that file.
 members: [n1]
 flags: {wal-segment-bytes: 4096}
+optional-flags: [wal-segment-bytes]
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}}, expect: ok}
   - {after: 100ms, disk: {member: n1, fail: {op: sync-dir, file: wal}}, for: 500ms}

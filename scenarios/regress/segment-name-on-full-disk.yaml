@@ -5,6 +5,7 @@ about: |
   The member must start all the same, and a power failure must not take away the writes that it then acknowledges.
 members: [n1]
 flags: {wal-segment-bytes: 4096}
+optional-flags: [wal-segment-bytes]
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}}, expect: ok}
   - {after: 100ms, disk: {member: n1, fail: {op: sync-dir, file: wal}}, for: 500ms}

@@ -5,6 +5,7 @@ about: |
   failure the segment also has its old name, spare.tmp. The member must not write the next segment into that file.
 members: [n1]
 flags: {wal-segment-bytes: 16384}
+optional-flags: [wal-segment-bytes]
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 9000}}}, expect: ok}
   - {at: 500ms, crash: n1, for: 100ms}

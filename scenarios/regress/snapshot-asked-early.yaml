@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 100, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries]
 load: {endpoints: [n1, n2], mix: {put: 1}, rate: 100/s}
 timeline:
   - {at: 1s, power-off: n3}

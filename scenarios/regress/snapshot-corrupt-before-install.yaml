@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-catchup-entries: 1, large-snapshot-bytes: 100000}
+optional-flags: [snapshot-catchup-entries, large-snapshot-bytes]
 timeline:
   - {at: 0s, crash: n3, for: 3s}
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 100000}}, times: 20}, via: n1}

@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 100, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 1s, stop: n3}
   - {at: 1100ms, disk: {member: n1, stale: {file: snap}}}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 5}
+optional-flags: [snapshot-catchup-entries]
 load: {mix: {put: 1}, rate: 20/s open, endpoints: [n1]}
 timeline:
   - {at: 1s, partition: {isolate: n2}, for: 4s}

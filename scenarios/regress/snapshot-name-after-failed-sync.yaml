@@ -5,6 +5,7 @@ about: |
   At its next start the member must keep its last durable snapshot, because a power failure takes the newer ones away.
 members: [n1]
 flags: {wal-segment-bytes: 4096, snapshot-count: 20, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries, wal-segment-bytes]
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 500}}, times: 50}, expect: ok}
   - {at: 1s, disk: {member: n1, fail: {op: sync-dir, file: snap, count: all}}, for: 8s}

@@ -11,6 +11,7 @@ members:
 leader: n1
 dns: {n3.test: 10.0.0.99}
 flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries]
 load: {endpoints: [n1], clients: 4, mix: {put: 1}, rate: 200/s open}
 timeline:
   - {at: 1s, crash: n3, for: 500ms}

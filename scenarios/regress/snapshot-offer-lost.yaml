@@ -7,6 +7,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries]
 load: {endpoints: [n1], clients: 4, mix: {put: 1}, rate: 200/s open}
 timeline:
   - {at: 1s, disk: {member: n3, stall: true}, for: 1.5s}

@@ -8,6 +8,7 @@ members:
   n1: {flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 1}}
   n2:
   n3:
+optional-flags: [snapshot-catchup-entries]
 leader: n1
 load: {endpoints: [n1], mix: {put: 1}, keys: {count: 100}, values: 1KiB, rate: 50/s open}
 timeline:

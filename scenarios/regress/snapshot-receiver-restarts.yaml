@@ -10,6 +10,7 @@ members:
 leader: n1
 dns: {n3.test: 10.0.0.99}
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 5}
+optional-flags: [snapshot-catchup-entries]
 load: {endpoints: [n1], mix: {put: 1}, values: 4KiB, rate: 20/s}
 timeline:
   - {at: 1s, stop: n3, for: 3s}

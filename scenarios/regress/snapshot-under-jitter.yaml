@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 100, experimental-snapshot-catchup-entries: 50}
+optional-flags: [snapshot-catchup-entries]
 load: {endpoints: [n2], mix: {put: 1}, values: 100B, rate: 5/s open}
 timeline:
   - {at: 0s, stop: n3}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-catchup-entries: 1}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, link: n1 -> n3, messages: append, loss: 100%, for: 2s}
   - {at: 0s, link: n1 -> n3, messages: snapshot, delay: 3s, for: 10s}

@@ -5,6 +5,7 @@ about: |
   The member must start and serve reads.
 members: [n1]
 flags: {wal-segment-bytes: 4096}
+optional-flags: [wal-segment-bytes]
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}, times: 4}, expect: ok}
   - {at: 1s, disk: {member: n1, full: 0B}, for: 8s}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {auth-strict: true, bcrypt-cost: 4, snapshot-catchup-entries: 1, large-snapshot-bytes: 100000}
+optional-flags: [snapshot-catchup-entries, large-snapshot-bytes]
 load:
   - {name: writer, mix: {put: 1}, rate: 5/s, endpoints: n1, user: "root:secret"}
   - {name: root, hold: lease, ttl: 6s, endpoints: n3, user: "root:secret"}

@@ -7,6 +7,7 @@ members: [n1, n2, n3]
 leader: n1
 vary: {event: [stop, removal, stall], loading: {second: {slow: n2, other: n3}, third: {slow: n3, other: n2}}}
 flags: {snapshot-catchup-entries: 1, large-snapshot-bytes: 1, strict-reconfig-check: false}
+optional-flags: [snapshot-catchup-entries, large-snapshot-bytes]
 timeline:
   - {at: 0s, crash: "${slow}", for: 2s}
   - {at: 0s, calls: {Put: {key: a}, times: 5}, via: n1}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 4}
+optional-flags: [max-turn-keys]
 timeline:
   - {at: 1s, cpu: {member: n1, slow: 2ms}, for: 4s}
   - at: 2s

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 1}
+optional-flags: [max-turn-keys]
 timeline:
   - {at: 1s, cpu: {member: n3, slow: 2ms}, for: 2s}
   - {at: 2s, calls: {Put: {key: a}, times: 300, at-once: 100}, via: n1}

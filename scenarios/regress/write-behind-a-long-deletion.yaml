@@ -5,6 +5,7 @@ about: |
   without any fault, which is no stall.
 members: [n1, n2, n3]
 flags: {max-turn-keys: 1}
+optional-flags: [max-turn-keys]
 load: {mix: {put: 1}, keys: {count: 5000}, rate: 500/s open}
 timeline:
   - {at: 3s, ctl: del load-1 --prefix, expect: ok}

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 4}
+optional-flags: [max-turn-keys]
 timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 1, TTL: 60}}, {LeaseGrant: {ID: 2, TTL: 60}}]}
   - {at: 100ms, repeat: {times: 300, steps: [{ctl: 'put a${round} x --lease 1'}, {ctl: 'put b${round} x --lease 2'}]}}

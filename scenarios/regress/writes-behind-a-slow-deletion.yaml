@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 1}
+optional-flags: [max-turn-keys]
 load: {mix: {put: 1}, keys: {count: 3}, rate: 5/s open}
 timeline:
   - {at: 0s, repeat: {times: 100, steps: [{ctl: "put d${round} x"}]}}

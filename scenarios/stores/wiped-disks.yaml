@@ -9,6 +9,7 @@ load:
   - {name: once, clients: 1, mix: {put: 1}, rate: 4/s, keys: {count: 10000}, timeout: 2s}
 probe: {put: 500ms}
 nemesis:
+  optional: true   # not every server supports wiped disks
   membership: {mean-every: 3s, kinds: empty-start}
   crash: {mean-every: 10s, for: 10ms..2s, kinds: once, aim: [return, rejoin]}
 until: 16s

@@ -364,8 +364,9 @@ static const struct key_rule root_keys[] = {
      "With none, disk faults may destroy the last copy of a committed entry; default: survivable"},
     {"discovery", read_discovery, "1..64",
      "Bootstraps a cluster of this size through a discovery service"},
-    {"tls", tls_read, "bool | =members",
-     "Enables TLS for peer and client traffic, or with members only for peer traffic"},
+    {"tls", tls_read, "bool | =members | =where-possible",
+     "Enables TLS for peers and clients; with members, only for peers; with where-possible, for "
+     "clients if the platform can"},
     {"repeat", read_repeat, NULL, NULL},
     {"from", origin_read, "from", "Origin of a scenario that `record` or `shrink` wrote"},
     {"needs", needs_read, "needs", "Platform and options without which the scenario is undecided"},

@@ -12,11 +12,17 @@ static const char *const step_keys[] = {
 
 void tls_read(struct parser *p, void *into, const struct tree *t)
 {
-    static const char *const names[] = {
-        [TLS_NOWHERE] = "false", [TLS_MEMBERS] = "members", [TLS_ALL] = "true"};
-    int choice = value_choice(p, t, "`tls`", names, 3);
+    enum {
+        WHERE_POSSIBLE = TLS_ALL + 1
+    };
+    static const char *const names[] = {[TLS_NOWHERE] = "false",
+                                        [TLS_MEMBERS] = "members",
+                                        [TLS_ALL] = "true",
+                                        [WHERE_POSSIBLE] = "where-possible"};
+    const int choice = value_choice(p, t, "`tls`", names, WHERE_POSSIBLE + 1);
     (void)into;
-    p->s->tls = choice < 0 ? TLS_ALL : (enum tls_scope)choice;
+    p->s->is_client_tls_optional = choice == WHERE_POSSIBLE;
+    p->s->tls = choice < 0 || choice == WHERE_POSSIBLE ? TLS_ALL : (enum tls_scope)choice;
     p->s->tls_at = t->at;
 }
 

@@ -9,6 +9,7 @@ load:
   - {name: register, clients: 2, mix: {put: 1, get: 2}, rate: 3/s, keys: {count: 1}, timeout: 1s}
 probe: {put: 1s}
 nemesis:
+  optional: true   # not every server supports wiped disks
   partition: {mean-every: 3s, for: 500ms..4s, aim: [election, rejoin, change]}
   crash: {mean-every: 4s, for: 10ms..2s, kinds: once, file-ops: 50%, aim: [election, return, rejoin, change]}
   power-off: {mean-every: 4s, for: 10ms..2s, file-ops: 50%, aim: [election, return, rejoin, change]}

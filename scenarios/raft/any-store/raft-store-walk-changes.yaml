@@ -9,6 +9,7 @@ load:
   - {name: register, clients: 2, mix: {put: 1, get: 2}, rate: 3/s, keys: {count: 1}, timeout: 1s}
 probe: {put: 1s}
 nemesis:
+  optional: true   # not every server supports wiped disks
   walk: {for: 1s..3s, within: 6s, file-ops: 30%}
   membership:
     mean-every: 2500ms

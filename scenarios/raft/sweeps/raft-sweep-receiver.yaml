@@ -20,6 +20,7 @@ leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8, strict-reconfig-check: false,
         experimental-snapshot-catchup-entries: "${kept}", pre-vote: true}
+optional-flags: [snapshot-catchup-entries]
 timeline:
   - {at: 0s, calls: [{Put: {key: a, value: old}}, {Put: {key: deleted}}], via: n3}
   - {link: all -> n3, messages: append, loss: 100%, as: cut}

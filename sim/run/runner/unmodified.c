@@ -159,9 +159,12 @@ static void choose_tls(struct run *run, struct scenario *own)
     own->has_tls_port =
         options->apps.beside != NULL || own->app_count > 0 || own->has_start_command;
     if (own->tls == TLS_ALL && !own->has_tls_port) {
-        journal_not_done(
+        const bool is_optional = own->is_client_tls_optional;
+        journal_not_done_as(
             run->journal, NOT_DONE_DROPPED, own->tls_at.line,
-            "only members use TLS in the simulator; write `tls: members`, or use real processes");
+            text_printf(run->mem, "only members use TLS in the simulator%s",
+                        is_optional ? "" : "; write `tls: where-possible`, or use real processes"),
+            is_optional);
     }
     scenario_set_tls(own, TLS_MEMBERS, run->mem);
     if (scenario_hides_plaintext(own)) {

@@ -77,7 +77,7 @@ SAMPLES = {
     "avoid": ["known-bugs"],
     "budget": ["none"],
     "discovery": ["3"],
-    "tls": ["true", "members"],
+    "tls": ["true", "members", "where-possible"],
     "from": ["{seed: 1}"],
     "on": ["sim"],
     "needs": ["{platform: [sim, sim:etcd]}"],

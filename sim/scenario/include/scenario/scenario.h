@@ -189,6 +189,7 @@ struct scenario {
     bool collects_rarely; /* `gc: rare` */
     struct data_spec data;
     enum tls_scope tls;
+    bool is_client_tls_optional; /* `tls: where-possible` */
     struct position tls_at;
     /* Set for a run: applications use TLS, although the built-in clients cannot. So one of the two
      * has a further port: in a runbook the built-in clients, and otherwise the applications. */

@@ -278,7 +278,7 @@ bool member_run(struct member *m, const struct flag_list *flags, struct task_sta
     const char *members = flag_value_or(flags, "initial-cluster", "");
     prepare(m, flags);
     start.server = server;
-    start.has_default_logger = scenario_expects_log(journal->s);
+    start.has_default_logger = journal->s != NULL && scenario_expects_log(journal->s);
     start.epoch = &m->view->epoch;
     start.observer = &m->observer;
     start.message = member_message;

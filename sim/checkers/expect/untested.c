@@ -114,6 +114,9 @@ static void check_recurring(struct journal *journal, const struct step *step,
     const char *why = why_unfinished(journal, step, st);
     if (step->expect.present && st->checks == 0) {
         fail_untested(journal, step->at, why);
+    } else if (st->firings == 0 && step->action.kind != ACTION_WAIT) {
+        /* The step's gap cannot give the reason, because its text must be equal in all runs. */
+        journal_add_caveat_at(journal, CAVEAT_UNTESTED, step->at.line, why);
     }
 }
 

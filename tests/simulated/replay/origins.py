@@ -151,12 +151,12 @@ class Expectations(Case):
         steps = "when: 'printed(w, \"^one\")', each: true, pause: n1, for: 100ms", \
                 "when: 'printed(w, \"^two\")', each: true, crash: n2, for: 100ms"
         head, app = f"{THREE}\napps: {{w: {{}}}}\nprobe: {{put: 1s}}\nuntil: 3s", "w=while :; do echo two; sleep 1; done"
-        said = self.quorate("run", self.scenario(head, *steps), "--verbose", "--app", app)
+        said = self.quorate("run", self.scenario(head, *steps), "--verbose", "--app", app, code=6)
         self.assertEqual(said.count("never true"), 1)
         self.assertIn("line 10: the step never began to wait", said)
         file = self.scenario(f"{THREE}\nprobe: {{put: 1s}}\nuntil: 3s", "at: 1s, pause: n3, for: 10ms",
                              "when: leader == n2, each: true, crash: n2, for: 100ms")
-        said = self.quorate("run", file, "--verbose")
+        said = self.quorate("run", file, "--verbose", code=6)
         self.assertIn("was not true after it began to wait at 1.000s", said)
 
 

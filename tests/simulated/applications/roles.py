@@ -72,11 +72,11 @@ class WholeRun(Case):
 
     def test_a_cluster_that_first_serves_after_the_timeline_may_not_lose_writes(self):
         wipes = [f"disk: {{member: n{n}, wipe: true}}" for n in (1, 2, 3)]
-        for put, code in ("ctl: put a 1", 7), ("ctl: get a", 0):
+        for put, code in ("ctl: put a 1", 7), ("ctl: get a", 6):
             file = self.scenario("w: {}", put, "at: 2s, crash: all", *wipes, "at: 3s, start: all", members=3, more="until: 3010ms")
             said = self.said("run", file, "--app", "w=quoratectl get a; sleep 999", "--", "sh", "-c", "sleep 8; quoratectl get a",
                              code=code)
-            self.assertEqual("fingerprint: epoch/lost" in said, code == 7)
+            self.assertIn("fingerprint: epoch/lost" if code == 7 else "recovery after the timeline was not checked", said)
 
 
 def line(kind, role):

@@ -114,7 +114,7 @@ class Baseline(Case):
         self.assertEqual([kind for kind in kinds if re.search("_id|term|hash|token", kind[1])], [])
 
     def test_http_responses_are_compared(self):
-        responses = self.responses(self.scenario("10s", "avoid: [edge-values]"), "sim", ETCD, "4..4")
+        responses = self.responses(self.scenario("10s", "avoid: [edge-values]"), "sim", ETCD, "1..3")
         put = {it["difference"]: it for it in responses["differences"] if it["rpc"] == "HTTP"}["v2-put, 201 -> 404"]
         self.assertRegex(put["request"], r"^PUT /v2/keys/")
         self.assertIn('{"action":', put["baseline"])

@@ -374,7 +374,7 @@ class Once(Case):
 
     def test_a_run_whose_fault_never_came_says_so(self):
         file = self.defragmentation("once: 1s..1200ms, kinds: pause, in: auth.")
-        self.assertRegex(self.quorate("run", file, ETCD), r"`once`\s+has\s+injected\s+no\s+fault")
+        self.assertRegex(self.quorate("run", file, ETCD, code=UNDECIDED), r"`once`\s+has\s+injected\s+no\s+fault")
 
     def test_what_needs_once_is_refused_without_it(self):
         said = self.quorate("run", self.defragmentation("kinds: io-error"), ETCD, code=INVALID)

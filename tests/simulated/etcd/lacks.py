@@ -46,8 +46,9 @@ class Case(BaseCase):
         self.assertIn("no scenario fits", self.refusal("campaign", shipped, on, *ONCE))
 
     def assert_gap(self, on, file, reason, code=UNDECIDED):
-        gap, = self.json("campaign", "plain.yaml", file, on, *ONCE, code=code)["untested_scenarios"]
-        self.assertRegex(gap["reason"], reason)
+        gaps = self.json("campaign", "plain.yaml", file, on, *ONCE, code=code)["untested_scenarios"]
+        self.assertNotIn("plain", [gap["scenario"] for gap in gaps])
+        self.assertRegex("\n".join(gap["reason"] for gap in gaps), reason)
 
 
 class Files(Case):
@@ -110,11 +111,11 @@ class Flags(Case):
 
     def test_a_dropped_flag_is_not_done_but_a_renamed_one_is(self):
         file = self.write("own.yaml", HEAD.format("own") + "flags: {corrupt-check-time: 1h, max-turn-keys: 4}")
-        run = self.json("run", file, "--on=sim:etcd")
+        run = self.json("run", file, "--on=sim:etcd", code=UNDECIDED)
         (renamed,), (dropped,) = run["renamed_flags"], run["not_done"]
         self.assertIn("got --experimental-corrupt-check-time=1h instead", renamed["text"])
         self.assertIn("lacks the flag --max-turn-keys", dropped["text"])
-        campaign = self.json("campaign", file, "--on=sim:etcd", *ONCE)
+        campaign = self.json("campaign", file, "--on=sim:etcd", *ONCE, code=UNDECIDED)
         self.assertEqual([entry["text"] for entry in campaign["not_done"]], [dropped["text"]])
         self.assertEqual([entry["text"] for entry in campaign["notes"]], [renamed["text"]])
 

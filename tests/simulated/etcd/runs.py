@@ -201,7 +201,7 @@ class Commands(Case):
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", "etcd-refused-transaction-applied/2", code=1))
 
     def test_the_built_in_server_says_that_etcd_exits_on_a_full_disk(self):
-        file = self.scenario("disk: {member: n3, full: 200KiB}, for: 1s", members=THREE, head="until: 2s")
+        file = self.scenario("disk: {member: n3, full: 200KiB}, for: 1s, optional: true", members=THREE, head="until: 2s")
         self.assertRegex(self.quorate("run", file), r"etcd differs: a member of etcd exits on a full disk")
 
     def test_the_built_in_server_says_where_etcd_differs(self):
@@ -429,7 +429,7 @@ class Faults(Case):
         file = self.scenario()
         with open(os.path.join(self.dir, file), "a") as text:
             text.write("\nnemesis: {membership: {mean-every: 100ms, kinds: [other-url]}}\nuntil: 1s\n")
-        self.assertIn("other-url: this platform does not support", self.quorate("run", file, *ON))
+        self.assertIn("other-url: this platform does not support", self.quorate("run", file, *ON, code=6))
 
     def test_a_missing_text_in_the_log_fails_the_step(self):
         texts = {"zzzzz": 7, "starting an etcd server": 0,
@@ -522,7 +522,8 @@ class Faults(Case):
     def test_a_learner_is_followed_without_its_status(self):
         """The removal reaches no member. A learner refuses the watch by which voters tell their revision."""
         file = self.scenario('ctl: "member add n3 --learner --peer-urls=${n3.peer}", expect: ok', "start: n3",
-                             "after: 2s, crash: n2", 'ctl: "member remove ${n3.id} --command-timeout=100ms", via: n2',
+                             "after: 2s, crash: n2",
+                             'ctl: "member remove ${n3.id} --command-timeout=100ms", via: n2, optional: true',
                              "start: n2", "after: 3s, ctl: put a 1, via: n1, expect: ok", "after: 1s",
                              members="[n1, n2]", head="leader: n1\naudit: none")  # the audit ends with a write
         self.quorate("run", file, *ON, "--db", "r.db")
@@ -559,7 +560,7 @@ class Disks(Case):
 
     def test_a_corruption_hits_the_written_part_of_the_log_and_keeps_to_the_budget(self):
         file = self.scenario("at: 100ms, disk: {member: n3, rot: {bytes: 64}}", "crash: n3, for: 100ms",
-                             "every: 400ms, disk: {member: n2, rot: {bytes: 1}}",
+                             "every: 400ms, disk: {member: n2, rot: {bytes: 1}}, optional: true",
                              members=THREE, head=self.HEAD + "\nuntil: 900ms")
         # With seed 1 the damage hits a record's length, which etcd 3.5 takes for a torn write and repairs.
         said = self.quorate("run", file, *ON, "--seed", "2")

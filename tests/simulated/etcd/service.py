@@ -11,6 +11,8 @@ DRIVER = pathlib.Path(__file__).resolve().with_name("broken_store.py")
 HEAD = "version: 2\nscenario: s\nmembers: [%s]\n"
 WRITES = "load: {clients: 1, mix: {put: 1}, rate: 5/s}\n"
 FAST = "leader: n1\nboot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
+EARLY_SNAPSHOTS = (FAST % ", snapshot-count: 4, experimental-snapshot-catchup-entries: 2" +
+                   "optional-flags: [experimental-snapshot-catchup-entries]\n")
 
 
 class Case(BaseCase):
@@ -40,7 +42,7 @@ until: 3s""")
                           "timeline: [{at: 500ms, partition: [[n1], [n2], [n3]], keep: clients}]\nuntil: 4500ms")
 
     def test_an_idle_follower_has_caught_up_with_its_snapshot(self):
-        self.run_scenario(FAST % ", snapshot-count: 4, experimental-snapshot-catchup-entries: 2" + """timeline:
+        self.run_scenario(EARLY_SNAPSHOTS + """timeline:
   - {at: 0s, link: n1 -> n3, messages: append, loss: 100%, as: cut}
   - {calls: {Put: {key: a}, times: 20}, via: n1}
   - {after: 100ms, heal: cut}
@@ -109,12 +111,13 @@ until: 4s""", members="n1")
         self.assertIn("because the model of Raft cannot check a member", said)
 
     def test_a_member_whose_move_is_unfinished_gets_its_snapshot_in_the_settle_phase(self):
-        said = self.run_scenario(FAST % ", snapshot-count: 4, experimental-snapshot-catchup-entries: 2" + """timeline:
+        said = self.run_scenario(EARLY_SNAPSHOTS + """timeline:
   - {at: 0s, stop: n3}
   - {calls: {Put: {key: a}, times: 20}, via: n1}
   - {after: 300ms, crash: [n1, n2]}
   - {start: {member: n3, address: 10.0.1.3}}
-  - {ctl: "member update ${n3.id} --peer-urls=http://10.0.1.3:2380 --command-timeout=100ms", via: n1}
+  - {ctl: "member update ${n3.id} --peer-urls=http://10.0.1.3:2380 --command-timeout=100ms", via: n1,
+     optional: true}
   - {start: [n1, n2]}
 configuration: [several-urls]
 until: 3s""")

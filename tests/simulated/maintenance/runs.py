@@ -118,8 +118,8 @@ class Programs(Case):
     def test_every_output_names_a_flag_that_the_server_lacks(self):
         file = self.scenario("ctl: put a 1", "restart: {member: n1, flags: {max-turn-keys: 1}}", head="settle: none")
         seed = "--seeds", "1", "--jobs", "1"
-        outputs = [self.quorate("run", file, *ON, "--db", "run.db"), self.quorate("compare", file, *ON, *seed),
-                   self.quorate("campaign", file, *ON, *seed, "--junit", "junit.xml", "--db", "all.db")]
+        outputs = [self.quorate("run", file, *ON, "--db", "run.db", code=6), self.quorate("compare", file, *ON, *seed, code=6),
+                   self.quorate("campaign", file, *ON, *seed, "--junit", "junit.xml", "--db", "all.db", code=6)]
         self.quorate("report", "--db", "run.db", "-o", "run")
         self.quorate("report", "--db", "all.db", "--campaign", "-o", "all")
         outputs += [(self.dir / name).read_text() for name in ("junit.xml", "run/index.html", "all/index.html")]

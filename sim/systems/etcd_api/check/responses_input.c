@@ -7,13 +7,14 @@
 #include "base/text.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
+#include "journal/known.h"
 #include "journal/servers.h"
 #include "responses/known.h"
 #include "responses/minimal_history.h"
 #include "responses/responses.h"
 #include "responses/serialized_calls.h"
 
-#define ROUNDS_MAX        16 /* how often a history is checked again after a known bug */
+#define ROUNDS_MAX        16 /* how often a history is checked without a wrong response */
 #define PROOFS_MAX        3  /* of a run's failures; the search for each takes up to seconds */
 
 #define LAST_LAX_QUORATED "quorated 0.12.0"
@@ -328,17 +329,36 @@ static uint32_t dispensable_call(const struct journal *journal, const struct res
     return CALL_NONE;
 }
 
-/* Reports the findings. If the signature of a known bug fits one, reports only that, and returns
- * the call to leave out; otherwise CALL_NONE. */
+/* True if --known names the rule or the fingerprint of the finding. */
+static bool is_accepted(const struct journal *journal, const struct responses_finding *f)
+{
+    const struct run_failure failure = {.rule = f->rule, .fingerprint = rule_fingerprint(f->rule)};
+    return known_has(journal->options.known, journal->given, &failure);
+}
+
+/* Returns the call without whose response the history is to be checked again; CALL_NONE: none. */
+static uint32_t call_to_leave_out(struct journal *journal, const struct responses_finding *f)
+{
+    if (f->match.bug != NULL) {
+        return CALL_NONE;
+    }
+    const uint32_t call = dispensable_call(journal, f);
+    if (call != CALL_NONE && is_stock_etcd(journal) && etcd_has_signature(journal, f)) {
+        return call;
+    }
+    return is_accepted(journal, f) ? f->call : CALL_NONE;
+}
+
+/* Reports the findings. If the signature of a known bug fits one, or the user accepts it, reports
+ * only that, and returns the call to leave out; otherwise CALL_NONE. */
 static uint32_t add_findings(struct journal *journal, const struct responses_findings *found,
                              bool may_repeat)
 {
     bool is_shown = journal->record != NULL || !journal_can(journal, HAS_VIRTUAL_TIME);
     size_t first = journal->failures.count;
     ARRAY_EACH (f, found->list) {
-        uint32_t call =
-            may_repeat && f->match.bug == NULL ? dispensable_call(journal, f) : CALL_NONE;
-        if (call != CALL_NONE && etcd_has_signature(journal, f)) {
+        const uint32_t call = may_repeat ? call_to_leave_out(journal, f) : CALL_NONE;
+        if (call != CALL_NONE) {
             add_finding(journal, f, is_shown && first < PROOFS_MAX)->is_left_out = true;
             return call;
         }
@@ -349,8 +369,8 @@ static uint32_t add_findings(struct journal *journal, const struct responses_fin
     return CALL_NONE;
 }
 
-/* A check ends at its first wrong response. If that is a known bug, the history is checked again
- * without it. */
+/* A check ends at its first wrong response. If that is a known bug, or --known accepts it, the
+ * history is checked again without it. */
 static void explain(struct journal *journal, const struct responses_facts *facts,
                     struct responses_findings *found)
 {
@@ -359,7 +379,7 @@ static void explain(struct journal *journal, const struct responses_facts *facts
     for (size_t round = 1;; round++) {
         responses_explain(log, facts, journal->mem, found);
         found->first = first = first != NULL ? first : found->first;
-        uint32_t call = add_findings(journal, found, facts->etcd && round < ROUNDS_MAX);
+        uint32_t call = add_findings(journal, found, round < ROUNDS_MAX);
         if (call == CALL_NONE) {
             return;
         }

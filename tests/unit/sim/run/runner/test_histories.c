@@ -72,6 +72,48 @@ static void test_old_answer_to_a_serializable_read_is_backwards(void **state)
     teardown(&f);
 }
 
+/* Gives a read the response of the first one, and a later read that of the last one. */
+static void answer_twice_wrongly(struct engine_event *event)
+{
+    struct call_log *log = &container_of(event, struct fixture, event)->run->journal->calls;
+    struct call *reads[64];
+    size_t count = 0;
+    for (size_t i = 0; i < log->calls.count && count < COUNT(reads); i++) {
+        struct call *call = &log->calls.items[i];
+        if (call->method == METHOD_RANGE && call->end == CALL_END_OK) {
+            reads[count++] = call;
+        }
+    }
+    ASSERT(count > 30);
+    reads[10]->answer = reads[0]->answer;
+    reads[20]->answer = reads[count - 1]->answer;
+}
+
+static void run_with_known(struct fixture *f, const char *known)
+{
+    setup(f, "version: 2\nscenario: t\nmembers: 1\nuntil: 10s\nprobe: {put: 200ms, get: 200ms}\n",
+          false);
+    f->run->journal->options.known = slice_str(known);
+    f->event.run = answer_twice_wrongly;
+    engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 8 * SEC_NS);
+    go(f);
+}
+
+static void test_an_accepted_wrong_response_does_not_hide_a_later_one(void **state)
+{
+    struct fixture f;
+    (void)state;
+    run_with_known(&f, "");
+    assert_string_equal(run_summary(f.run).fingerprint, "linearizability/stale-read");
+    teardown(&f);
+    run_with_known(&f, "linearizability/stale-read");
+    assert_string_equal(run_summary(f.run).fingerprint, "linearizability/real-time");
+    teardown(&f);
+    run_with_known(&f, "linearizability/*");
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    teardown(&f);
+}
+
 static void lose_answers(struct engine_event *event)
 {
     struct call_log *log = &container_of(event, struct fixture, event)->run->journal->calls;
@@ -102,6 +144,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_check_that_gives_up_is_named),
+        cmocka_unit_test(test_an_accepted_wrong_response_does_not_hide_a_later_one),
         cmocka_unit_test(test_correct_run_is_linearizable_by_both_methods),
         cmocka_unit_test(test_an_old_answer_to_a_linearizable_read_is_stale),
         cmocka_unit_test(test_old_answer_to_a_serializable_read_is_backwards),

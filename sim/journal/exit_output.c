@@ -234,6 +234,8 @@ void last_words_name(struct slice printed, int code, struct buf *out)
         name_panic(panic, &name);
     } else if (slice_starts_with(line, "{")) {
         name_logged(line, &name);
+    } else if (critical_message(line).len > 0) {
+        add_words(critical_message(line), &name);
     } else if (assertion >= 0) {
         name_assertion(line, (size_t)assertion, &name);
     } else {
@@ -474,8 +476,8 @@ bool last_words_are_deliberate(struct slice printed, int code)
 
 struct slice last_words_error(struct slice printed)
 {
-    /* The default log of etcd 3.4 has the level C, and a hint after its error about flags. */
-    static const char *const levels[] = {"\"level\":\"error\"", "\"level\":\"fatal\"", " C | ",
+    /* etcd 3.4 prints a hint after its error about flags. */
+    static const char *const levels[] = {"\"level\":\"error\"", "\"level\":\"fatal\"",
                                          "etcdmain: error verifying flags", NULL};
     /* A member logs these and goes on, also while it ends for an earlier error. */
     static const char *const of_peers[] = {"permanently removed", "request sent was ignored",
@@ -506,7 +508,8 @@ bool last_words_refuse_data(struct slice printed)
         "cannot open the data directory", "cannot restore the snapshot", "is another member's",
         /* etcd: its log, snapshots and database */
         "wal: ", "walpb: ", "snap: ", "proto: ", "unexpected EOF", "unmarshal", "WAL",
-        "failed to open database", "failed to recover v3 backend", "database file", "checksum",
+        "failed to open database", "cannot open database", "failed to recover v3 backend",
+        "database file", "checksum",
         /* both; the first two come only from a member that starts without data */
         "has already been bootstrapped", "error validating peerURLs", "data inconsistency", NULL};
     return has_one(last_words_error(printed), words);

@@ -3,6 +3,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/exit_output.h"
+#include "journal/incident.h"
 #include "journal/journal.h"
 
 #define PANIC_LINES  32 /* kept of a panic; its first frames may all be of the logger */
@@ -62,6 +63,13 @@ static bool is_fatal_of_etcd(struct slice line)
            text_find(line, "\"stacktrace\":") >= 0;
 }
 
+struct slice critical_message(struct slice line)
+{
+    const struct slice rest =
+        slice_starts_with(line, "2") ? log_after(line, " C | ") : slice_str("");
+    return log_after(rest, ": ");
+}
+
 /* Go's library of flags prints its usage after such a line. */
 static bool refuses_flag(struct slice line)
 {
@@ -77,7 +85,8 @@ struct slice reason_for_end(struct slice printed)
     struct slice rest = slice_of(printed.ptr, printed.len - panic.len);
     while (rest.len > 0 && reason.len == 0) {
         struct slice line = slice_cut(&rest, '\n');
-        reason = is_fatal_of_etcd(line) || (panic.len == 0 && refuses_flag(line)) ? line : reason;
+        const bool precedes_exit = refuses_flag(line) || critical_message(line).len > 0;
+        reason = is_fatal_of_etcd(line) || (panic.len == 0 && precedes_exit) ? line : reason;
     }
     if (panic.len == 0) {
         return reason.len > 0 ? reason : last_lines_of(printed, PRINTED_LINES);

@@ -13,6 +13,9 @@ struct slice last_words_panic(struct slice printed);
 /* Appends the first `most` functions of a stack of Go, each on a new line with its file and line.
  * Those of the runtime and of loggers are left out. */
 void last_words_frames(struct slice stack, size_t most, struct buf *out);
+/* Returns the message of a line of the level C in the default log of etcd 3.4, after which etcd
+ * exits; of any other line nothing. */
+struct slice critical_message(struct slice line);
 /* Appends the stack of a line of a JSON log, if it has one. */
 void last_words_logged_stack(struct slice line, struct buf *out);
 /* Appends a name for the reason of an exit, such as "removed-all-voters": the words of the message

@@ -44,14 +44,19 @@ static bool has_opened_database(const struct journal *journal, size_t member, in
     return false;
 }
 
+/* The second text is that of the default log of 3.4. */
+static bool cannot_open_database(const char *words)
+{
+    return mentions(words, "failed to open database") || mentions(words, "cannot open database");
+}
+
 static struct bug_match torn_first_pages(const struct bug *bug, struct journal *journal,
                                          const struct symptom *s)
 {
     const char *words = s->failure->details;
     const struct member_view *m = s->failure->exited;
     bool is_in_database = mentions(words, LAST_WORDS_FRAME "bbolt.") ||
-                          mentions(words, "fatal error: fault") ||
-                          mentions(words, "failed to open database");
+                          mentions(words, "fatal error: fault") || cannot_open_database(words);
     const struct incident *outage = incident_during(journal->incidents, INCIDENT_POWER_OFF,
                                                     m->index, INT64_MIN, s->process->from_ns);
     bool fits = is_in_database && outage != NULL && !m->db_is_damaged && !m->disk_has_failed &&
@@ -67,7 +72,7 @@ static struct bug_match failed_read(const struct bug *bug, struct journal *journ
 {
     const char *words = s->failure->details;
     const struct member_view *m = s->failure->exited;
-    bool fits = mentions(words, "failed to open database") && mentions(words, "invalid database") &&
+    bool fits = cannot_open_database(words) && mentions(words, "invalid database") &&
                 m->disk_has_failed &&
                 has_served(journal, m->index, s->failure->time_ns + POLL_LAG_NS, INT64_MAX);
     return fits ? match_exit(bug, journal, s,

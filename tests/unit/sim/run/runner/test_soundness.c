@@ -241,6 +241,9 @@ static void test_an_exit_is_named_and_shown_by_its_message(void **state)
         {"{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"member 8e9e05c52164694d "
          "of \\\"a b\\\" is in /tmp/x\",\"stacktrace\":\"\"}\n{\"level\":\"warn\",\"msg\":\"x\"}\n",
          "discovery-failed-member-of-is-in", "discovery failed (error: member"},
+        {"2026-01-01 00:00:11.900535 C | etcdserver: open wal error: wal: file not found\n"
+         "2026-01-01 00:00:11.900536 I | rafthttp: stopped peer\n",
+         "open-wal-error-wal-file-not-found", "open wal error"},
         {"flag provided but not defined: -x\nUsage:\n1\n2\n3\n4\n5\n6\n7\n8\n",
          "flag-provided-but-not-defined-x", "not defined: -x"},
         {"core/raft/tick.c:7: tick: assertion failed: r->term > 0\n",

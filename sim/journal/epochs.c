@@ -1,6 +1,7 @@
 /* What cluster epochs share with each other, and what they have lost. */
 #include "journal/backups.h"
 
+#include "base/macros.h"
 #include "base/text.h"
 
 size_t epoch_of_answer(const struct journal *journal, member_id_t member, int64_t time_ns)
@@ -87,13 +88,12 @@ static revision_t written(const struct journal *journal, size_t epoch)
     return journal->epochs.items[journal->epochs.items[epoch].parent].revision;
 }
 
-uint64_t epoch_lost(const struct journal *journal, size_t epoch)
+static uint64_t lost_after(const struct journal *journal, size_t epoch, revision_t kept)
 {
     if ((journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) ||
         epoch_is_trial(journal, epoch)) {
         return 0;
     }
-    revision_t kept = shared(journal, epoch);
     revision_t lost = written(journal, epoch) - kept;
     /* The revisions that a restore has skipped are no writes. */
     for (size_t i = journal->epochs.items[epoch].parent; i != 0;) {
@@ -115,6 +115,22 @@ void epoch_words_start(const struct journal *journal, size_t epoch, struct buf *
         buf_printf(out, " after revision %lld%s", (long long)epoch_shared(journal, epoch),
                    e->first_in_doubt ? " or earlier" : "");
     }
+}
+
+uint64_t epoch_lost(const struct journal *journal, size_t epoch)
+{
+    return lost_after(journal, epoch, shared(journal, epoch));
+}
+
+uint64_t epoch_lost_at_most(const struct journal *journal, size_t epoch)
+{
+    const struct epoch *e = &journal->epochs.items[epoch];
+    if (!e->first_in_doubt) {
+        return epoch_lost(journal, epoch);
+    }
+    const revision_t above_least = e->first > e->least ? e->first - e->least : e->first;
+    const revision_t kept = shared(journal, epoch) - MIN(e->doubtful_writes, above_least);
+    return lost_after(journal, epoch, MAX(kept, 1));
 }
 
 void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *out)

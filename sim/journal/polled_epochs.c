@@ -91,7 +91,7 @@ void epochs_correct(struct journal *journal)
         return;
     }
     for (size_t i = 0; i < journal->epochs.count; i++) {
-        journal->epochs.items[i].first_in_doubt = false;
+        journal->epochs.items[i].doubtful_writes = 0;
     }
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
@@ -115,11 +115,12 @@ void epochs_correct(struct journal *journal)
         if (writes == WRITES_ONCE && revision <= e->first) {
             e->first = revision - 1;
         }
-        e->first_in_doubt = e->first_in_doubt ||
-                            (writes == WRITES_MAYBE && !was_sent_to_an_earlier_process(call, e));
+        if (writes == WRITES_MAYBE && !was_sent_to_an_earlier_process(call, e)) {
+            e->doubtful_writes++;
+        }
     }
     for (size_t i = 0; i < journal->epochs.count; i++) {
         struct epoch *e = &journal->epochs.items[i];
-        e->first_in_doubt = e->first_in_doubt && e->first != e->least;
+        e->first_in_doubt = e->doubtful_writes > 0 && e->first != e->least;
     }
 }

@@ -135,6 +135,27 @@ static const char *expected_losses(struct journal *journal, const struct compare
                        (long long)lost->value);
 }
 
+/* The lower bound of the epoch's losses is as expected, and so must the upper one be. */
+static void check_upper_bound(struct journal *journal, size_t epoch, const struct compare *lost)
+{
+    const uint64_t most = epoch_lost_at_most(journal, epoch);
+    if (scenario_compare(lost, (int64_t)most)) {
+        rule_held(journal, RULE_EPOCH_LOST);
+        return;
+    }
+    const char *why =
+        "writes to the new cluster got no response, so it is not known at which "
+        "revision it began; allow the upper bound, or send none until it has a leader";
+    rule_broken(journal, RULE_EXPECT_BOUNDS,
+                (struct breach){.at = lost->at,
+                                .text = "the number of lost writes may or may not be as expected",
+                                .expected = expected_losses(journal, lost),
+                                .got = text_printf(journal->mem, "%llu to %llu writes",
+                                                   (unsigned long long)epoch_lost(journal, epoch),
+                                                   (unsigned long long)most),
+                                .why = failure_wrapped(journal, why)});
+}
+
 static void check_lost(struct journal *journal, size_t step)
 {
     const struct compare *lost = &journal->s->steps[step].expect.lost;
@@ -151,7 +172,7 @@ static void check_lost(struct journal *journal, size_t step)
             continue; /* the old cluster may acknowledge more writes */
         }
         if (known && scenario_compare(lost, (int64_t)epoch_lost(journal, i))) {
-            rule_held(journal, RULE_EPOCH_LOST);
+            check_upper_bound(journal, i, lost);
         } else if (!accepts_any(lost)) {
             fail(journal, i, lost->at, expected);
         }

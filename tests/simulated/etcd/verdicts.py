@@ -40,6 +40,16 @@ class Case(BaseCase):
 
 
 class Independence(Case):
+    def test_unanswered_writes_to_a_forced_cluster_do_not_hide_its_losses(self):
+        """Their revisions may have replaced those of lost writes before the first poll."""
+        for lost, verdict in ("0", "undecided"), ('"<= 1000"', "pass"):
+            file = self.scenario("members: 1\nload: {clients: 8, mix: {put: 1}, rate: 200, timeout: 30ms}\nuntil: 3s",
+                                 "at: 300ms, crash: n1",
+                                 f"at: 400ms, start: {{member: n1, flags: {{force-new-cluster: true}}}}, expect: {{lost: {lost}}}")
+            run = self.run_json(file, ETCD)
+            self.assertEqual(run["verdict"], verdict)
+            self.assertTrue(all(name.startswith("expect/bounds/") for name in fingerprints(run, "undecided")))
+
     def test_a_failing_expectation_never_removes_a_safety_failure(self):
         of_steps = "{error: none such}", "{stdout: other}", "{exit: 3}", "{took: 1m..2m}"
         of_runs = ("at: end, voters: 9", "at: end, leader: none", "at: end, elections: 9", "at: end, keys: {z: z}",

@@ -167,6 +167,7 @@ struct epoch {
      * a poll has shown at first_ns. With `first_in_doubt` it may have begun at an earlier one. */
     bool polled;
     bool first_in_doubt;
+    revision_t doubtful_writes; /* calls that may have made a revision before that poll */
     revision_t first;
     int64_t first_ns;
     revision_t least;    /* forced: its member had this one on its disk; 0: not known */
@@ -246,6 +247,8 @@ size_t epoch_rival(const struct journal *journal, size_t epoch);
 /* epoch_lost returns the number of writes of the parent epoch that this epoch does not have.
  * epoch_words_lost appends the same in words: "7 writes (revisions 5 to 11)". */
 uint64_t epoch_lost(const struct journal *journal, size_t epoch);
+/* Like epoch_lost, if each call that may have written before the epoch's first poll has done so. */
+uint64_t epoch_lost_at_most(const struct journal *journal, size_t epoch);
 void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *out);
 
 #endif

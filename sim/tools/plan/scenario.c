@@ -148,8 +148,12 @@ void plan_scenario(const struct plan *plan, const struct plan_step *steps, size_
                      "about: Membership changes, as `quorate plan` has simulated them.\n");
     choose_names(&w);
     add_members(&w);
-    buf_printf(out, "flags: {strict-reconfig-check: %s%s}\n%stimeline:\n", lax ? "false" : "true",
-               etcd_strict_rule_of(plan->version).adds_with_quorum ? ", add-with-quorum: true" : "",
+    buf_printf(out, "flags: {strict-reconfig-check: %s", lax ? "false" : "true");
+    /* quorated needs a flag for the rule that this version of etcd has by itself. */
+    buf_add_str(out, etcd_strict_rule_of(plan->version).adds_with_quorum
+                         ? ", add-with-quorum: true}\noptional-flags: [add-with-quorum]\n"
+                         : "}\n");
+    buf_printf(out, "%stimeline:\n",
                has_learner(plan, steps, count) ? "" : "probe: {put: 500ms}\n");
     add_state(&w);
     for (size_t i = 0; i < count; i++) {

@@ -140,8 +140,11 @@ static void add_steps(const struct run *run, struct run_misses *misses)
 {
     const struct journal *journal = run->journal;
     bool has_fault = has_random_fault(run);
-    bool lacks_fault = scenario_has_nemesis(journal->given) && !journal->given->plan.is_optional &&
-                       !has_fault && !journal->cut_short;
+    /* With the profile `calm`, a swarm asks for runs without faults. */
+    const bool needs_random_fault = scenario_has_nemesis(journal->given) &&
+                                    !journal->given->plan.is_optional &&
+                                    journal->drawn.focus != FOCUS_CALM;
+    bool lacks_fault = needs_random_fault && !has_fault && !journal->cut_short;
     if (lacks_fault) {
         add(journal, misses, MISS_NEMESIS, 0, "no random fault took effect");
     }

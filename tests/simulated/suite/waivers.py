@@ -94,6 +94,9 @@ class RandomFaults(GapsCase):
         self.assert_gap(NO_RANDOM_FAULT % "", "no random fault took effect", "`optional: true` in `nemesis`")
         self.assert_passes(NO_RANDOM_FAULT % ", optional: true")
 
+    def test_the_calm_profile_of_a_swarm_asks_for_no_fault(self):
+        self.assert_passes("load: {rate: 10/s}\nuntil: 1s\nswarm: {calm: 1}")
+
     def test_a_random_fault_without_a_target_is_no_gap(self):
         said = self.outputs(CLUSTER + "nemesis: {crash: {mean-every: 300ms}}", 0)
         self.assertIn("a random fault hit no member", said[0])
@@ -108,6 +111,10 @@ class Flags(GapsCase):
     def test_a_flag_that_the_server_lacks_has_to_be_optional(self):
         self.assert_gap(LACKING_FLAG, "line 7: etcd", "lacks the flag --max-turn-keys", "`optional-flags: [max-turn-keys]`")
         self.assert_passes(LACKING_FLAG + "optional-flags: [max-turn-keys]")
+
+    def test_the_scenario_of_a_plan_needs_no_flag_that_only_quorated_has(self):
+        self.shell("quorate plan --members n1,n2,n3 --etcd-version 3.5.30 --scenario 'remove n3' >plan.yaml")
+        self.assertIn("lacks the flag --add-with-quorum", self.shell("quorate run plan.yaml --on sim:etcd"))
 
     def test_an_optional_flag_waives_no_other_flag(self):
         self.assert_gap(LACKING_FLAG + "optional-flags: [snapshot-count]", "lacks the flag --max-turn-keys")

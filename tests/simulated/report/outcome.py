@@ -84,7 +84,7 @@ class BuiltIn(Case):
     def test_a_run_that_is_cut_short_or_misses_a_fault_is_not_good(self):
         self.assertEqual(self.outcome(self.scenario("at: 5s", rest=WRITER), "--until=2s")["grade"], "unknown")
         file = self.scenario("at: 1s, crash: n3", "at: 2s, pause: n3", "at: 6s", rest=WRITER)
-        self.assertEqual(self.outcome(file)["harms"], {"not_done": 1})
+        self.assertEqual(self.outcome(file, code=6)["harms"], {"not_done": 1})
 
     def test_deletions_do_not_end_an_outage_while_puts_are_refused(self):
         alarm = "at: 1s, calls: {Alarm: {action: ACTIVATE, alarm: NOSPACE, memberID: '${n1.id}'}}"

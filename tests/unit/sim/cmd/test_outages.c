@@ -133,10 +133,10 @@ static void test_load_that_cannot_connect_is_not_explained_by_the_leader(void **
 static void test_command_that_sent_nothing_is_named(void **state)
 {
     (void)state;
-    run(HEAD "timeline: [{at: 1s, ctl: put k v --lease x}, {at: 2s, ctl: get k}]\n", 0);
+    run(HEAD "timeline: [{at: 1s, ctl: put k v --lease x}, {at: 2s, ctl: get k}]\n", 6);
     assert_says("line 5: \"put k v --lease x\" sent no request: bad lease ID");
     assert_says("outcome: unknown");
-    run(HEAD "timeline: [" ISOLATE ", {at: 2s, ctl: put k v, via: n3}, {ctl: get k}]\n", 0);
+    run(HEAD "timeline: [" ISOLATE ", {at: 2s, ctl: put k v, via: n3}, {ctl: get k}]\n", 6);
     assert_says("\"put k v\" sent no request. The client cannot reach its endpoint n3");
     run(HEAD "timeline: [{at: 1s, ctl: put k v --lease x, expect: {error: bad lease ID}},"
              " {at: 2s, ctl: version}, {ctl: put k v --lease 7}, {ctl: get k}]\n",

@@ -260,7 +260,8 @@ static void test_roles_in_steps_are_shown_with_their_members(void **state)
 {
     (void)state;
     write_file("roles.yaml", THREE "timeline:\n  - {at: 1s, pause: others, for: 100ms}\n"
-                                   "  - {at: 2s, crash: leader}\n  - {at: 2100ms, crash: leader}\n"
+                                   "  - {at: 2s, crash: leader}\n"
+                                   "  - {at: 2100ms, crash: leader, optional: true}\n"
                                    "  - {at: 9s, ctl: put a 1, expect: ok}\n");
     assert_int_equal(quorate("run roles.yaml"), 0);
     assert_says("step     pause others (n2, n3) ");

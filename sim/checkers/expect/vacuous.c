@@ -6,6 +6,7 @@
 #include "impl.h"
 #include "journal/attempts.h"
 #include "journal/call_parts.h"
+#include "scenario/optional_step.h"
 
 struct asked {
     size_t called;
@@ -107,7 +108,7 @@ static void check_never_fired(struct journal *journal)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
-        if (step->trigger.kind != TRIGGER_EVERY) {
+        if (step->trigger.kind != TRIGGER_EVERY || step_is_optional(step)) {
             continue;
         }
         if (journal->steps[i].firings > 0) {

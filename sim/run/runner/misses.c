@@ -43,29 +43,38 @@ static bool is_fault_or_command(const struct action *a)
 }
 
 /* A run that has ended early has not listed those of its disk faults that were still waiting. */
-static size_t count_unlisted_disks(const struct run *run, size_t index)
+static size_t count_unlisted_disks(const struct run *run, size_t index, enum disk_fault_kind kind)
 {
     const bool has_ended_early = run->journal->timeline_incomplete || run->journal->cut_short;
     size_t count = 0;
     ARRAY_EACH (mark, run->timeline->steps[index].disk_faults) {
-        count += has_ended_early && machine_disk_fault_is_idle(
-                                        run->timeline->members[mark->member].host, mark->number);
+        count +=
+            has_ended_early && mark->kind == kind &&
+            machine_disk_fault_is_idle(run->timeline->members[mark->member].host, mark->number);
     }
     return count;
 }
 
-/* A disk fault counts each victim that it has spared, and a link fault once for all firings. */
+/* True if one of the effects of a disk step has hit none of its victims. */
+static bool has_idle_disk_effect(const struct run *run, size_t index)
+{
+    const struct step_state *st = &run->timeline->steps[index];
+    const size_t victims = (size_t)MAX(__builtin_popcountll(st->record->victims), 1);
+    size_t idle = 0;
+    for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {
+        idle = MAX(idle, st->idle_effects[kind] + count_unlisted_disks(run, index, kind));
+    }
+    return st->futile + idle >= st->record->firings * victims;
+}
+
+/* A link fault is listed once for all of its firings. */
 static bool has_spared_all(const struct run *run, size_t index)
 {
-    const struct journal *journal = run->journal;
-    const struct step_record *record = &journal->steps[index];
-    const struct step *step = &journal->s->steps[index];
-    const size_t victims = (size_t)MAX(__builtin_popcountll(record->victims), 1);
-    const size_t futile = run->timeline->steps[index].futile + count_unlisted_disks(run, index);
-    switch (step->action.kind) {
-    case ACTION_DISK: return futile >= record->firings * victims;
-    case ACTION_LINK: return futile > 0;
-    default: return futile >= record->firings;
+    const struct step_state *st = &run->timeline->steps[index];
+    switch (run->s->steps[index].action.kind) {
+    case ACTION_DISK: return has_idle_disk_effect(run, index);
+    case ACTION_LINK: return st->futile > 0;
+    default: return st->futile >= st->record->firings;
     }
 }
 
@@ -136,6 +145,30 @@ static bool has_random_fault(const struct run *run)
     return has_fault;
 }
 
+static void add_idle_step(const struct run *run, size_t index, struct run_misses *misses)
+{
+    const struct journal *journal = run->journal;
+    const struct step *step = &run->s->steps[index];
+    const struct scenario *s = step->is_asked ? run->s : journal->given;
+    struct buf title = {.mem = journal->mem};
+    add(journal, misses, MISS_STEP, step->is_asked ? 0 : step->at.line,
+        text_printf(journal->mem, "%s\"%s\" never took effect",
+                    step->is_asked ? "the requested step " : "",
+                    scenario_step_title(s, index, &title)));
+}
+
+/* An application learns at once that a step of its was refused, but not that one had no effect. */
+static void add_requested_steps(const struct run *run, struct run_misses *misses)
+{
+    for (size_t i = run->journal->given->step_count; i < run->s->step_count; i++) {
+        const struct step *step = &run->s->steps[i];
+        if (step->is_asked && is_fault(&step->action) && !step_is_optional(step) &&
+            run->journal->steps[i].fired_ns != NEVER_NS && !has_taken_effect(run, i)) {
+            add_idle_step(run, i, misses);
+        }
+    }
+}
+
 static void add_steps(const struct run *run, struct run_misses *misses)
 {
     const struct journal *journal = run->journal;
@@ -153,13 +186,11 @@ static void add_steps(const struct run *run, struct run_misses *misses)
         if (step->action.kind == ACTION_WAIT || has_taken_effect(run, i)) {
             has_fault |= is_fault(&step->action);
         } else if (!step_is_optional(step) && is_missed(run, i)) {
-            struct buf title = {.mem = journal->mem};
-            add(journal, misses, MISS_STEP, step->at.line,
-                text_printf(journal->mem, "\"%s\" never took effect",
-                            scenario_step_title(journal->given, i, &title)));
+            add_idle_step(run, i, misses);
             lacks_fault |= is_fault(&step->action);
         }
     }
+    add_requested_steps(run, misses);
     misses->lacks_all_faults = lacks_fault && !has_fault;
 }
 

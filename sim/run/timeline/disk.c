@@ -208,6 +208,7 @@ static void found_no_place(struct timeline *t, size_t index, const struct member
     const struct disk_fault *rot = &spec->fault;
     const struct step *step = &t->s->steps[index];
     if (step_may_be_softened(step)) {
+        t->steps[index].idle_effects[rot->kind]++;
         step_not_done(t, index, NOT_DONE_NO_EFFECT, "found no bytes to corrupt");
         return;
     }
@@ -294,6 +295,7 @@ void disk_list_idle(struct timeline *t, size_t index)
         const struct member *m = &t->members[mark->member];
         if (machine_disk_fault_is_idle(m->host, mark->number) &&
             !has_noticed_full_disk(t, index, mark)) {
+            t->steps[index].idle_effects[mark->kind]++;
             step_not_done(t, index, NOT_DONE_NO_EFFECT,
                           text_printf(t->journal->mem,
                                       "had no effect: no disk operation of %s matched `%s`",

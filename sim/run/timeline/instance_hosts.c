@@ -89,6 +89,7 @@ void instance_disks_list_idle(const struct step_state *st)
         const struct disk_mark *mark = &st->instances.disk_faults.items[i];
         const struct machine *machine = t->instances[mark->member].machine;
         if (machine_disk_fault_is_idle(machine, mark->number)) {
+            t->steps[st->index].idle_effects[mark->kind]++;
             step_not_done(t, st->index, NOT_DONE_NO_EFFECT,
                           text_printf(t->journal->mem,
                                       "had no effect: no disk operation of %s matched `%s`",

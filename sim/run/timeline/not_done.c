@@ -19,7 +19,7 @@ struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_k
     const bool may_skip = step_is_optional(step) ||
                           (step->drawn && !(step->is_asked && step->action.kind == ACTION_CALL));
     kind = kind == NOT_DONE_SKIPPED && may_skip ? NOT_DONE_LIMITED : kind;
-    t->steps[index].futile += kind == NOT_DONE_NO_EFFECT;
+    t->steps[index].futile += kind == NOT_DONE_NO_EFFECT && step->action.kind != ACTION_DISK;
     /* Whether the step is a gap is decided over all of its firings. */
     struct not_done *entry = journal_not_done_as(
         t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,

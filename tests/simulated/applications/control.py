@@ -145,9 +145,11 @@ class AsWritten(Case):
                 ask 400 'n3 has no disk' "$step"
             done""", scenario=self.adding("http://10.0.0.1:2380"))
 
-    def test_a_step_without_an_effect_is_a_caveat(self):
-        said = script(self, "quoratectl put a 1; ask 200 '' 'link: n1 -> n2, port: 2381'; ask 200 '' undo-all")
+    def test_a_step_without_an_effect_has_to_be_optional(self):
+        steps = "quoratectl put a 1; ask 200 '' 'link: n1 -> n2, port: 2381%s'; ask 200 '' undo-all"
+        said = script(self, steps % "", code=6)
         self.assertRegex(" ".join(said.split()), "the requested step .* had no effect: 2381")
+        script(self, steps % ", optional: true")
 
     def test_the_flags_of_a_step_get_the_urls_of_the_scenario(self):
         (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: {n1: {client: '10.1.2.3:4001'}}\ncontrol: true\n"

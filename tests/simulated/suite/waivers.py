@@ -67,6 +67,16 @@ class Steps(GapsCase):
         self.assert_gap(NO_FIRING % "", 'line 8: "crash n3', "never took effect", "`optional: true`")
         self.assert_passes(NO_FIRING % ", optional: true")
 
+    def test_a_period_longer_than_the_run_has_to_be_optional(self):
+        rare = CLUSTER + "timeline: [{every: 1m, crash: n3, for: 1s%s}]"
+        self.assert_gap(rare % "", "`every` is longer than the run")
+        self.assert_passes(rare % ", optional: true")
+
+    def test_each_effect_of_a_disk_step_needs_one_victim(self):
+        disks = CLUSTER + "timeline:\n  - {at: 0s, crash: n2, for: 3s}\n  - {at: 1s, for: 1s, disk: {member: [n1, n2], slow: 10ms, %s}}"
+        self.assert_passes(disks % "rate: 1MiB/s")
+        self.assert_gap(disks % "fail: {op: rename}", "never took effect")
+
     def test_an_optional_step_waives_no_other_step(self):
         self.assert_gap(NO_VICTIM % "" + "\n  - {at: 1200ms, crash: leader, for: 1s, optional: true}", "line 9: ")
 

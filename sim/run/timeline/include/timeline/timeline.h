@@ -88,11 +88,14 @@ struct step_state {
     bool image_is_foreign; /* true if this is the data of another cluster's member */
     ARRAY(struct disk_mark) disk_faults;
     bool beyond_budget;
-    size_t futile;     /* how often it was listed as without effect; for a disk, on each victim */
-    uint64_t trapped;  /* its victims that have crashed at a named place while it lasted */
-    bool was_true;     /* `each`: whether the condition was true at its last check */
-    struct task *node; /* `ctl` steps: the node on which quoratectl runs */
-    struct ctl_line line;             /* `ctl` steps: what the command line says */
+    size_t
+        futile; /* how often it was listed as without effect; for a disk, victims that it spared */
+    size_t
+        idle_effects[DISK_FAULT_COUNT]; /* victims on which an effect of a disk step did nothing */
+    uint64_t trapped;     /* its victims that have crashed at a named place while it lasted */
+    bool was_true;        /* `each`: whether the condition was true at its last check */
+    struct task *node;    /* `ctl` steps: the node on which quoratectl runs */
+    struct ctl_line line; /* `ctl` steps: what the command line says */
     const struct call_client *client; /* `ctl` steps: the command in journal.calls */
     size_t
         fault; /* index in journal.faults of the first fault that the step began; SIZE_MAX: none */

@@ -361,7 +361,9 @@ static int run_scenario(struct running *c)
         keep_failure(c, &run, &kept);
     }
     count_case(c, run);
-    shared_gaps_add(&c->shared_gaps, run_journal(run), c->mem);
+    if (c->only == NULL) {
+        shared_gaps_add(&c->shared_gaps, run_journal(run), c->mem);
+    }
     if (c->several) {
         list_outcome(c, run);
     }

@@ -6,18 +6,18 @@
 #define INDENT 2
 #define WIDTH  100
 
-static struct gap_sums *sums_of(struct shared_gaps *gaps, struct gap_pool wanted, struct mem *mem)
+static struct gap_pool *pool_of(struct shared_gaps *gaps, struct gap_pool wanted, struct mem *mem)
 {
     for (size_t i = 0; i < gaps->list.count; i++) {
         struct gap_pool *it = &gaps->list.items[i];
         if (it->has_goals == wanted.has_goals && it->series == wanted.series &&
             it->target == wanted.target) {
-            return &it->sums;
+            return it;
         }
     }
     struct gap_pool *added = ARRAY_PUSH(mem, gaps->list);
     *added = wanted;
-    return &added->sums;
+    return added;
 }
 
 void shared_gaps_add(struct shared_gaps *gaps, const struct journal *journal, struct mem *mem)
@@ -28,13 +28,13 @@ void shared_gaps_add(struct shared_gaps *gaps, const struct journal *journal, st
     if (!journal->options.stands_alone) {
         const struct gap_pool sweep = {.series = journal->given->sweep.series, .target = target};
         gaps_pack(journal, &packed);
-        gap_sums_add(sums_of(gaps, sweep, mem), buf_slice(&packed), is_decided, mem);
+        gap_sums_add(&pool_of(gaps, sweep, mem)->sums, buf_slice(&packed), is_decided, mem);
     }
-    if (journal->given->case_name != NULL) {
+    if (journal->given->case_name != NULL && !journal->cut_short) {
         const struct gap_pool goals = {.has_goals = true, .target = target};
         buf_clear(&packed);
-        gaps_pack_goals(journal, &packed);
-        gap_sums_add(sums_of(gaps, goals, mem), buf_slice(&packed), is_decided, mem);
+        goals_pack(journal, &packed);
+        goal_sums_add(&pool_of(gaps, goals, mem)->goals, slice_str(""), buf_slice(&packed), mem);
     }
     buf_fini(&packed);
 }
@@ -56,11 +56,17 @@ enum verdict shared_gaps_verdict(const struct shared_gaps *gaps, struct buf *out
         text_wrap(out, buf_cstr(&text), INDENT, WIDTH - INDENT);
     }
     ARRAY_EACH (it, gaps->list) {
-        if (gap_sums_verdict(&it->sums) != VERDICT_PASS) {
+        struct gap_sums sums = it->sums;
+        buf_clear(&text);
+        if (it->has_goals) {
+            gaps_pack_goals(&it->goals, &text);
+            gap_sums_add(&sums, buf_slice(&text), false, out->mem);
+        }
+        if (gap_sums_verdict(&sums) != VERDICT_PASS) {
             verdict = VERDICT_UNDECIDED;
             buf_clear(&text);
-            buf_add_str(&text, "NOT TESTED  each case has a gap:\n");
-            gap_sums_write(&it->sums, &text);
+            buf_add_str(&text, "NOT TESTED  by any case:\n");
+            gap_sums_write(&sums, &text);
             text_wrap(out, buf_cstr(&text), INDENT, WIDTH - INDENT);
         }
     }

@@ -11,6 +11,7 @@ struct gap_pool {
     uint64_t series; /* of that sweep */
     const struct target *target;
     struct gap_sums sums;
+    struct goal_sums goals;
 };
 
 struct shared_gaps {

@@ -1,13 +1,14 @@
 #include "journal/warning_verdict.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "journal/accepted.h"
 #include "journal/rule_results.h"
-#include "scenario/recording.h"
 
 #define LISTED_MAX  4 /* gaps of one case */
-#define MORE_SEEDS  "in a campaign, one seed with it is enough"
+#define MORE_SEEDS  "run `quorate campaign` with more seeds"
+#define NO_RESULT   "the run has no result; without --known, it says why"
 #define NO_TIMELINE "a failure ended the run in its warm-up; fix that failure, even if it is known"
 
 /* The gaps of several runs ----------------------------------------------------------------------*/
@@ -37,48 +38,44 @@ static void pack_gap(const struct caveat *caveat, struct buf *out)
     buf_printf(out, "%s%s\n", *remedy != '\0' ? "; " : "", remedy);
 }
 
-/* The first line says whether the run is complete. The others have a line number and a text. */
+/* True if the run has failures, and none of them is a finding about what it has tested. */
+static bool has_no_result(const struct journal *journal)
+{
+    enum verdict worst = VERDICT_PASS;
+    ARRAY_EACH (failure, journal->failures) {
+        worst = MAX(worst, failure->verdict);
+    }
+    return worst == VERDICT_UNDECIDED || worst == VERDICT_UNFINISHED;
+}
+
+/* Each gap has a line with a line number and a text. A run without gaps has one empty line, and
+ * nothing stands for a run that does not count. */
 void gaps_pack(const struct journal *journal, struct buf *out)
 {
-    const bool needs_all = scenario_is_shrunk(journal->given) || gaps_are_pooled(journal->given);
     const size_t mark = out->len;
-    buf_add_str(out, "+\n");
     if (!journal->had_timeline) {
         buf_add_str(out, "0 " NO_TIMELINE "\n");
+    } else if (has_no_result(journal)) {
+        buf_add_str(out, "0 " NO_RESULT "\n");
     }
     ARRAY_EACH (caveat, journal->caveats) {
-        if (caveat_class(caveat->kind) != CLASS_GAP) {
-            continue;
-        }
-        pack_gap(caveat, out);
-        if (needs_all || caveat->kind == CAVEAT_NOT_REACHED) {
-            out->ptr[mark] = '-';
+        if (caveat_class(caveat->kind) == CLASS_GAP) {
+            pack_gap(caveat, out);
         }
     }
     /* A timeline that a failure has ended cannot show that the gaps of other runs were chance. */
-    if (journal->timeline_incomplete && out->len == mark + strlen("+\n")) {
-        out->len = mark;
+    if (out->len == mark && !journal->timeline_incomplete) {
+        buf_add_str(out, "\n");
     }
 }
 
-static void pack_missed_goals(const struct journal *journal, struct buf *out)
+void gaps_pack_goals(const struct goal_sums *goals, struct buf *out)
 {
-    ARRAY_EACH (goal, journal->goals) {
-        if (!goal->reached) {
+    ARRAY_EACH (goal, goals->list) {
+        if (goal_is_missed(goal)) {
             buf_printf(out, "0 not seen: %s; " MORE_SEEDS "\n", goal->name);
         }
     }
-    ARRAY_EACH (evidence, journal->evidence) {
-        if (!evidence->is_seen && evidence->chances >= EVIDENCE_CHANCES) {
-            buf_printf(out, "0 not seen: %s; " MORE_SEEDS "\n", evidence->what);
-        }
-    }
-}
-
-void gaps_pack_goals(const struct journal *journal, struct buf *out)
-{
-    buf_add_str(out, "+\n");
-    pack_missed_goals(journal, out);
 }
 
 struct gap_count *gap_sums_entry(struct gap_sums *sums, uint64_t line, struct slice text,
@@ -100,7 +97,7 @@ void gap_sums_add(struct gap_sums *sums, struct slice packed, bool has_failed, s
     if (has_failed) {
         return;
     }
-    sums->incomplete += slice_eq_str(slice_cut(&packed, '\n'), "-");
+    sums->incomplete += text_trim(packed).len > 0;
     while (packed.len > 0) {
         struct slice text = slice_cut(&packed, '\n');
         uint64_t line = 0;
@@ -123,8 +120,8 @@ static const struct gap_count *common_gap(const struct gap_sums *sums)
 
 enum verdict gap_sums_verdict(const struct gap_sums *sums)
 {
-    const bool has_no_complete_run = sums->list.count > 0 && sums->incomplete == sums->runs;
-    return has_no_complete_run || common_gap(sums) != NULL ? VERDICT_UNDECIDED : VERDICT_PASS;
+    return sums->list.count > 0 && sums->incomplete == sums->runs ? VERDICT_UNDECIDED
+                                                                  : VERDICT_PASS;
 }
 
 uint64_t gap_sums_line(const struct gap_sums *sums)
@@ -196,7 +193,11 @@ static void fail_for_gaps(struct journal *journal)
     struct gap_sums sums = {0};
     gaps_pack(journal, &packed);
     if (journal->given->case_name == NULL && !journal->timeline_incomplete) {
-        pack_missed_goals(journal, &packed);
+        struct goal_sums goals = {0};
+        goals_pack(journal, &text);
+        goal_sums_add(&goals, slice_str(""), buf_slice(&text), journal->mem);
+        gaps_pack_goals(&goals, &packed);
+        buf_clear(&text);
     }
     gap_sums_add(&sums, buf_slice(&packed), journal_worst_failure(journal) != NULL, journal->mem);
     if (gap_sums_verdict(&sums) == VERDICT_UNDECIDED) {

@@ -10,6 +10,7 @@
 
 #define LONG_RECOVERY_NS (60 * SEC_NS)
 #define CATCH_UP_NS      (10 * SEC_NS) /* from its start, after which a new member should be a voter */
+#define RARE_FACTOR      4 /* a fault is rare if it comes once in more than so many runs */
 #define CHANGE_WEIGHT    4 /* of a random membership change, in the chances of a request */
 
 void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances)
@@ -332,6 +333,41 @@ static void check_promotion(struct journal *journal)
                  has_added && is_overdue ? EVIDENCE_CHANCES : 0);
 }
 
+/* The steps that the nemesis draws have the position of their kind. */
+static bool has_drawn(const struct journal *journal, const struct nemesis_spec *spec)
+{
+    for (size_t i = journal->given->step_count; i < journal->s->step_count; i++) {
+        const struct position at = journal->s->steps[i].at;
+        if (at.line == spec->at.line && at.column == spec->at.column &&
+            journal->steps[i].firings > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Each kind of random fault has to occur in some run, unless the seed chooses the kinds. If it is
+ * far rarer than a run is long, even one run without it is too little. */
+static void check_random_kinds(struct journal *journal)
+{
+    const struct scenario *given = journal->given;
+    if (given->swarm || given->plan.subsets || given->plan.is_optional) {
+        return;
+    }
+    for (enum nemesis_kind kind = 0; kind < NEMESIS_KINDS; kind++) {
+        const struct nemesis_spec *spec = &given->nemesis[kind];
+        if (spec->mean_ns != 0) {
+            const bool is_rare = spec->mean_ns / RARE_FACTOR > journal->end_ns - journal->zero_ns;
+            struct buf what = {.mem = journal->mem};
+            buf_add_str(&what, "a random fault of the kind ");
+            scenario_nemesis_words(given, kind, &what);
+            buf_add_str(&what, is_rare ? ", whose `mean-every` is far longer than the run" : "");
+            add_evidence(journal, buf_cstr(&what), has_drawn(journal, spec),
+                         is_rare ? EVIDENCE_CHANCES : 1);
+        }
+    }
+}
+
 void check_evidence(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -344,4 +380,5 @@ void check_evidence(const struct facts *facts)
     }
     check_application_evidence(journal);
     check_load_groups(journal);
+    check_random_kinds(journal);
 }

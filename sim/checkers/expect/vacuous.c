@@ -200,6 +200,22 @@ static bool expects_stall(const struct journal *journal)
     return false;
 }
 
+/* True if a random step has changed the membership, or may have destroyed data. */
+static bool has_lasting_random_fault(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step *step = &journal->s->steps[i];
+        const enum action_kind kind = step->action.kind;
+        const bool is_lasting = kind == ACTION_CTL || kind == ACTION_DISK ||
+                                kind == ACTION_POWER_OFF || kind == ACTION_POWER_OFF_AT ||
+                                (kind == ACTION_START && step->action.dir != DIR_OWN);
+        if (is_lasting && step->drawn && !step->is_literal) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns why the run has not checked that the cluster recovers; EXEMPTION_NONE: it has. */
 static enum exemption_name why_unsettled(const struct journal *journal)
 {
@@ -215,7 +231,7 @@ static enum exemption_name why_unsettled(const struct journal *journal)
     if (expects_stall(journal) || journal->s->unbounded) {
         return EXEMPTION_STALL_EXPECTED;
     }
-    const bool has_other_cause = has_drawn_faults(journal) || journal->failures.count > 0;
+    const bool has_other_cause = has_lasting_random_fault(journal) || journal->failures.count > 0;
     return has_other_cause ? EXEMPTION_NO_QUORUM_LEFT : EXEMPTION_QUORUM_DESTROYED;
 }
 

@@ -53,10 +53,7 @@ void campaign_free(struct campaign *c)
         scenario_free(s);
     }
     mem_free(c->mem, (void *)c->tabled.items);
-    for (size_t i = 0; i < c->goals.count; i++) {
-        mem_free(c->mem, c->goals.items[i].name);
-    }
-    mem_free(c->mem, c->goals.items);
+    goal_sums_fini(&c->goals, c->mem);
     holdings_free(c);
     cases_free(c);
     stopped_commands_fini(c);

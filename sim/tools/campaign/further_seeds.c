@@ -1,11 +1,13 @@
 /* When --time is over, many cases of a search have had one run, which may have missed a step or an
  * event by chance. Such a case gets further seeds before it counts as not tested. They lie beyond
  * the campaign's range of seeds, so that no shard has run them. */
+#include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "impl.h"
 
-#define RUNS_MAX 8 /* of a case, with those in its time */
+#define RUNS_MAX    8             /* of a case, with those in its time */
+#define TIME_MIN_NS (10 * SEC_NS) /* for all further seeds; they also get half of --time */
 
 static bool has_gap(const struct part *part)
 {
@@ -31,10 +33,13 @@ static void add_run(struct campaign *c, size_t index)
 
 bool further_seeds_add(struct campaign *c)
 {
-    /* They may take half of the time again. One case that keeps its gap decides the campaign. */
-    if (campaign_clock_ns() - c->started_ns > c->options.time_ns + c->options.time_ns / 2) {
+    if (c->further_until_ns == 0) {
+        c->further_until_ns = campaign_clock_ns() + MAX(c->options.time_ns / 2, TIME_MIN_NS);
+    }
+    if (campaign_clock_ns() > c->further_until_ns) {
         return false;
     }
+    /* One case that keeps its gap decides the campaign. */
     ARRAY_EACH (part, c->parts) {
         if (c->options.shards == 1 && has_gap(part) && has_had_enough(c, part)) {
             return false;

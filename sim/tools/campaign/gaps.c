@@ -9,7 +9,6 @@
 #define INDENT    5
 #define WIDTH     100
 #define NAMES_MAX 8 /* that are listed with one reason */
-#define NO_RESULT "all of its runs are undecided or unfinished; without `known`, they say why"
 #define NO_TIME   "the time was over before its first run; allow more time, or use more shards"
 
 static void add(struct campaign *c, const char *name, const char *path, uint64_t line,
@@ -133,37 +132,9 @@ bool gaps_await_runs(const struct campaign *c)
     return awaits;
 }
 
-static uint64_t runs_with_result(const struct part *part)
-{
-    return part->runs - part->verdicts[VERDICT_UNDECIDED] - part->verdicts[VERDICT_UNFINISHED];
-}
-
-static bool is_listed(const struct campaign *c, const struct scenario *s)
-{
-    ARRAY_EACH (gap, c->gaps.list) {
-        if (strcmp(gap->name, s->name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* --known may accept runs that have tested too little, but not all runs of a scenario. */
-static void check_results(struct campaign *c)
-{
-    ARRAY_EACH (part, c->parts) {
-        if (part->runs > 0 && runs_with_result(part) == 0 && !is_listed(c, part->s)) {
-            add(c, part->s->name, part->s->path, 1, NO_RESULT, VERDICT_UNDECIDED);
-        }
-    }
-}
-
 void gaps_check_runs(struct campaign *c)
 {
     misses_check(c);
-    if (needs_each_scenario(c) && c->failing == 0) {
-        check_results(c);
-    }
     if (!c->by_time) {
         return; /* whatever else ends a campaign early keeps it from passing */
     }

@@ -1,9 +1,9 @@
 /* A gap is something that a campaign was asked to test, and has not. It keeps the campaign from
  * passing, whatever --known accepts.
  *
- * A case is a gap if it has no result, or if all of its runs have a gap (misses.h). A scenario of
- * the user is a gap if it cannot run or gets no time, and so is a shipped file or directory that
- * the user has named and of which nothing runs. */
+ * A case is a gap if each of its runs has one (misses.h). A scenario of the user is a gap if it
+ * cannot run or gets no time, and so is a shipped file or directory that the user has named and of
+ * which nothing runs. */
 #ifndef CAMPAIGN_GAPS_H
 #define CAMPAIGN_GAPS_H
 

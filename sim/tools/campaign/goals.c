@@ -1,68 +1,20 @@
 /* Counts the runs that reach each `sometimes` and assertion of applications, and each piece of
  * evidence that is left to the campaign. A campaign in which none does has tested too little. */
-#include "base/bisect.h"
 #include "base/each.h"
 #include "base/text.h"
 #include "impl.h"
 
 #define SHOWN_MAX 12 /* of more goals, the summary lists only those that no run has reached */
 
-void goals_pack(const struct run_summary *sum, struct buf *out)
-{
-    for (size_t i = 0; i < sum->goal_count; i++) {
-        buf_printf(out, "%c%s\n", sum->goals[i].reached ? '+' : '-', sum->goals[i].name);
-    }
-    for (size_t i = 0; i < sum->evidence_count; i++) {
-        const struct evidence *e = &sum->evidence[i];
-        buf_printf(out, "%u%c%s\n", (unsigned)e->chances, e->is_seen ? '+' : '-', e->what);
-    }
-}
-
-static struct goal_sum *goal_named(struct campaign *c, const char *name)
-{
-    size_t at;
-    BISECT(at, c->goals.count, strcmp(c->goals.items[at].name, name) < 0);
-    if (at < c->goals.count && strcmp(c->goals.items[at].name, name) == 0) {
-        return &c->goals.items[at];
-    }
-    (void)ARRAY_PUSH(c->mem, c->goals);
-    struct goal_sum *goal = &c->goals.items[at];
-    memmove(goal + 1, goal, (c->goals.count - 1 - at) * sizeof(*goal));
-    *goal = (struct goal_sum){.name = text_copy(c->mem, name)};
-    return goal;
-}
-
 void goals_add(struct campaign *c, size_t part, const struct run_result *result)
 {
     const struct scenario *s = c->parts.items[part].s;
-    struct slice rest = slice_str(result->goals != NULL ? result->goals : "");
-    size_t len = strlen(s->name) - (s->case_name != NULL ? strlen(s->case_name) + 1 : 0);
-    struct buf name = {.mem = c->mem};
-    while (rest.len > 0) {
-        struct slice line = slice_cut(&rest, '\n');
-        size_t digits = strspn((const char *)line.ptr, "0123456789");
-        uint64_t chances = 0;
-        bool is_evidence = slice_to_u64(slice_of(line.ptr, digits), &chances) == 0;
-        line = slice_from(line, digits);
-        buf_clear(&name);
-        buf_printf(&name, "%.*s: ", (int)len, s->name);
-        buf_add_slice(&name, slice_from(line, 1));
-        struct goal_sum *goal = goal_named(c, buf_cstr(&name));
-        goal->runs += slice_starts_with(line, "+");
-        goal->is_evidence = is_evidence;
-        goal->chances += chances;
-    }
-    buf_fini(&name);
-}
-
-bool goal_is_decided(const struct goal_sum *goal)
-{
-    return !goal->is_evidence || goal->runs > 0 || goal->chances >= EVIDENCE_CHANCES;
-}
-
-static bool is_missed(const struct goal_sum *goal)
-{
-    return goal->runs == 0 && goal_is_decided(goal);
+    const size_t len = strlen(s->name) - (s->case_name != NULL ? strlen(s->case_name) + 1 : 0);
+    struct buf prefix = {.mem = c->mem};
+    buf_printf(&prefix, "%.*s: ", (int)len, s->name);
+    goal_sums_add(&c->goals, buf_slice(&prefix),
+                  slice_str(result->goals != NULL ? result->goals : ""), c->mem);
+    buf_fini(&prefix);
 }
 
 struct goal_counts {
@@ -74,10 +26,10 @@ struct goal_counts {
 static struct goal_counts count_goals(const struct campaign *c)
 {
     struct goal_counts counts = {0};
-    ARRAY_EACH (goal, c->goals) {
+    ARRAY_EACH (goal, c->goals.list) {
         counts.sometimes += !goal->is_evidence;
         *(goal->is_evidence ? &counts.missed_evidence : &counts.missed_sometimes) +=
-            is_missed(goal);
+            goal_is_missed(goal);
     }
     return counts;
 }
@@ -96,7 +48,7 @@ void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
         buf_printf(out, "\nsometimes: %zu of %zu seen\n",
                    counts.sometimes - counts.missed_sometimes, counts.sometimes);
     }
-    ARRAY_EACH (goal, c->goals) {
+    ARRAY_EACH (goal, c->goals.list) {
         if (!goal->is_evidence && (goal->runs == 0 || verbose || counts.sometimes <= SHOWN_MAX)) {
             buf_printf(out, "  %6llu run%s  ", (unsigned long long)goal->runs,
                        goal->runs == 1 ? " " : "s");
@@ -104,8 +56,8 @@ void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
         }
     }
     buf_add_str(out, counts.missed_evidence > 0 ? "\nnot tested: no run had\n" : "");
-    ARRAY_EACH (goal, c->goals) {
-        if (goal->is_evidence && is_missed(goal)) {
+    ARRAY_EACH (goal, c->goals.list) {
+        if (goal->is_evidence && goal_is_missed(goal)) {
             buf_add_str(out, "  ");
             text_wrap(out, goal->name, 4, 96);
         }
@@ -127,8 +79,8 @@ void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
 void goals_json(const struct campaign *c, struct json *j)
 {
     json_key_array(j, "not_tested");
-    ARRAY_EACH (goal, c->goals) {
-        if (goal->is_evidence && is_missed(goal)) {
+    ARRAY_EACH (goal, c->goals.list) {
+        if (goal->is_evidence && goal_is_missed(goal)) {
             json_str(j, slice_str(goal->name));
         }
     }
@@ -137,7 +89,7 @@ void goals_json(const struct campaign *c, struct json *j)
         return;
     }
     json_key_array(j, "sometimes");
-    ARRAY_EACH (goal, c->goals) {
+    ARRAY_EACH (goal, c->goals.list) {
         if (!goal->is_evidence) {
             json_object(j);
             json_key_cstr(j, "name", goal->name);

@@ -63,6 +63,7 @@
 #include "campaign/clock.h"
 #include "failures.h"
 #include "gaps.h"
+#include "journal/goal_sums.h"
 #include "journal/known.h"
 #include "journal/not_done.h"
 #include "misses.h"
@@ -235,14 +236,6 @@ struct focus_sums {
     uint64_t *hits; /* of each probe; NULL: there was no run */
 };
 
-/* A `sometimes`, an assertion or a piece of evidence of one file, with all its cases. */
-struct goal_sum {
-    char *name;       /* "SCENARIO: " and the name of the app_goal */
-    uint64_t runs;    /* that have reached it */
-    bool is_evidence; /* see struct evidence; it is only shown if it is missed */
-    uint64_t chances;
-};
-
 /* A scenario that the campaign leaves out. */
 struct not_run {
     char *name;
@@ -281,13 +274,14 @@ struct campaign {
     ARRAY(struct rerun) reruns;                      /* of the last ones of `repeats` */
     ARRAY(struct failed_seed) failed_seeds;
     size_t repeats_begun;
-    size_t further_seeds; /* how many of `repeats` further_seeds.c has added */
-    size_t open_failures; /* how many of `repeats` come from the results file */
-    struct map planned;   /* has these, and the runs that are resumed; see repeats.c */
-    uint64_t resumed;     /* runs that an interrupted campaign had done */
-    int64_t resumed_ns;   /* the time that they took */
-    char identity[17];    /* see shard_identify */
-    int64_t attempt;      /* see resultdb/attempts.h; 0: none */
+    int64_t further_until_ns; /* the time on the clock after which it adds none; 0: not set yet */
+    size_t further_seeds;     /* how many of `repeats` further_seeds.c has added */
+    size_t open_failures;     /* how many of `repeats` come from the results file */
+    struct map planned;       /* has these, and the runs that are resumed; see repeats.c */
+    uint64_t resumed;         /* runs that an interrupted campaign had done */
+    int64_t resumed_ns;       /* the time that they took */
+    char identity[17];        /* see shard_identify */
+    int64_t attempt;          /* see resultdb/attempts.h; 0: none */
     struct responses responses;
     ARRAY(struct part) parts;
     ARRAY(struct scenario *) tabled; /* see campaign_become_table */
@@ -302,7 +296,7 @@ struct campaign {
     ARRAY(char *) include_files;
     uint64_t first_per_cent; /* of the time, for the scenarios that go first */
     ARRAY(struct kind *) kinds;
-    ARRAY(struct goal_sum) goals;  /* sorted by name */
+    struct goal_sums goals;        /* their names begin with "SCENARIO: " */
     struct holding_sums *holdings; /* see holdings.h; may be NULL */
     struct case_sums *cases;       /* see command_cases.c; NULL: no run had a JUnit file */
     ARRAY(struct stopped_command) stopped_commands;
@@ -708,11 +702,7 @@ void baseline_tell_failure(const struct campaign *c, const struct kind *k, struc
 void baseline_json(const struct campaign *c, struct json *j);
 
 /* goals.c */
-/* Appends the goals of a run as a text for goals_add. */
-void goals_pack(const struct run_summary *sum, struct buf *out);
 void goals_add(struct campaign *c, size_t part, const struct run_result *result);
-/* True if the goal is reached, or has had enough chances. */
-bool goal_is_decided(const struct goal_sum *goal);
 /* True if no run has reached some goal. Shards leave that to `merge`. */
 bool goals_fail(const struct campaign *c);
 void goals_tell(const struct campaign *c, bool verbose, struct buf *out);

@@ -248,7 +248,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     run_functions(run, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
-    goals_pack(&sum, &reason);
+    goals_pack(run_journal(run), &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
     holdings_pack(run_journal(run), &reason);
@@ -398,7 +398,6 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     out->last_lines = take_text(mem, &r);
     buf_init(&out->cases, mem);
     buf_add_slice(&out->cases, read_bytes(&r, read_u32(&r)));
-    out->sum.goal_count = out->sum.evidence_count = 0;
     buf_init(&out->responses, mem);
     buf_add_slice(&out->responses, read_bytes(&r, read_u32(&r)));
     buf_init(&out->description, mem);

@@ -123,7 +123,7 @@ void repeats_tell(const struct campaign *c, struct buf *out)
     if (c->further_seeds > 0) {
         buf_add_str(out, "after its time, the campaign added ");
         campaign_plural(c->further_seeds, "run", out);
-        buf_add_str(out, " of cases that had missed a step or event\n");
+        buf_add_str(out, " of cases that had a gap\n");
     }
     if (c->reruns.count > 0) {
         buf_add_str(out, "the runs include ");

@@ -83,8 +83,8 @@ int shard_record(const struct campaign *c)
     bool repeated = target_can(c->options.target, HAS_VIRTUAL_TIME) && c->done == c->total &&
                     recorded_verdict(c) != VERDICT_UNFINISHED;
     int err = 0;
-    for (size_t i = 0; i < c->goals.count && err == 0; i++) {
-        const struct goal_sum *goal = &c->goals.items[i];
+    for (size_t i = 0; i < c->goals.list.count && err == 0; i++) {
+        const struct goal_sum *goal = &c->goals.list.items[i];
         /* Only `merge` reads the evidence. */
         if (goal_is_decided(goal) &&
             (!goal->is_evidence || c->options.shards > 1 || goal->runs == 0)) {

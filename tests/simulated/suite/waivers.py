@@ -77,6 +77,20 @@ class Steps(GapsCase):
         self.assert_passes(disks % "rate: 1MiB/s")
         self.assert_gap(disks % "fail: {op: rename}", "never took effect")
 
+    def test_a_case_needs_one_run_without_any_gap(self):
+        """If the seed makes n1 the leader, the pause finds none. Otherwise there is no election."""
+        either = ("probe: {put: 250ms}\nuntil: 4s\ntimeline:\n  - {at: 0s, crash: n1}\n  - {at: 10ms, pause: leader, for: 1ms}\n"
+                  "reaches: [election(n2) or election(n3)]")
+        self.assertIn("runs, line", self.outputs(either, UNDECIDED, seeds="1..8")[1])
+
+    def test_a_kind_of_random_fault_that_is_too_rare_has_to_be_optional(self):
+        rare = CLUSTER + "nemesis: {pause: {mean-every: 300ms}, crash: {mean-every: 100h}%s}"
+        self.assert_gap(rare % "", "a random fault of the kind crash, whose `mean-every` is far longer")
+        self.assert_passes(rare % ", optional: true")
+
+    def test_a_random_pause_does_not_explain_a_destroyed_quorum(self):
+        self.assert_gap(NO_QUORUM + "nemesis: {pause: {mean-every: 300ms}}", "`settle: none`")
+
     def test_an_optional_step_waives_no_other_step(self):
         self.assert_gap(NO_VICTIM % "" + "\n  - {at: 1200ms, crash: leader, for: 1s, optional: true}", "line 9: ")
 

@@ -194,10 +194,6 @@ struct run_summary {
     enum expectations expectations;
     struct run_drawn drawn;
     const char *not_done; /* see not_done_lines; may be NULL */
-    const struct app_goal *goals;
-    size_t goal_count;
-    const struct evidence *evidence;
-    size_t evidence_count;
     uint64_t trace_hash;
     uint64_t events;
     uint64_t ops;

@@ -1,10 +1,11 @@
-/* Turns warnings into the verdict, for every command. A flaw makes its run unmet. A gap makes a
- * case undecided if all of its runs have that gap, so it makes a single run undecided. */
+/* Turns warnings into the verdict, for every command. A flaw makes its run unmet. A case is
+ * undecided if each of its runs has a gap, so a gap makes a single run undecided. */
 #ifndef JOURNAL_WARNING_VERDICT_H
 #define JOURNAL_WARNING_VERDICT_H
 
 #include "base/array.h"
 #include "base/slice.h"
+#include "journal/goal_sums.h"
 #include "rules/verdict.h"
 
 struct journal;
@@ -19,7 +20,7 @@ struct gap_count {
 /* The gaps of the runs of one case. */
 struct gap_sums {
     uint64_t runs;
-    uint64_t incomplete; /* runs with a gap that other runs cannot make up for, see gaps_pack */
+    uint64_t incomplete; /* runs with a gap */
     ARRAY(struct gap_count) list;
 };
 
@@ -27,13 +28,11 @@ struct gap_sums {
  * With options.stands_alone, its gaps then become a failure too, unless another one counts. */
 void journal_conclude(struct journal *journal);
 
-/* Appends the gaps of a finished run as a text for gap_sums_add. The run is incomplete if it has
- * missed an event of `reaches`. In a shrunk file and in a sweep every gap makes it so, because they
- * need one run in which all happens together. */
+/* Appends the gaps of a finished run as a text for gap_sums_add. */
 void gaps_pack(const struct journal *journal, struct buf *out);
-/* Likewise for the lines of `sometimes`, the assertions and the evidence that the run lacks. All
- * cases of a file share these, so a run that stands alone has such gaps only if it is no case. */
-void gaps_pack_goals(const struct journal *journal, struct buf *out);
+/* Likewise for the goals that were missed. All cases of a file share these, so a run that stands
+ * alone has such gaps only if it is no case. */
+void gaps_pack_goals(const struct goal_sums *goals, struct buf *out);
 /* True for the cases whose runs share one gap_sums with the other such cases of their file and
  * series: the points of a sweep, of which the last may lie beyond the operation that it hits. */
 bool gaps_are_pooled(const struct scenario *s);
@@ -42,7 +41,7 @@ void gap_sums_add(struct gap_sums *sums, struct slice packed, bool has_failed, s
 /* Returns the count of a gap, which is added with 0 runs if it is new. */
 struct gap_count *gap_sums_entry(struct gap_sums *sums, uint64_t line, struct slice text,
                                  struct mem *mem);
-/* Returns undecided if all runs have the same gap, or are incomplete; otherwise pass. */
+/* Returns undecided if each run has a gap; otherwise pass. */
 enum verdict gap_sums_verdict(const struct gap_sums *sums);
 /* For an undecided case: returns the line of its first gap, or 0. */
 uint64_t gap_sums_line(const struct gap_sums *sums);

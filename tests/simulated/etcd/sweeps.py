@@ -11,7 +11,7 @@ import time
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import INVALID, QUORATE, ROOT, STALLED, UNDECIDED, UNMET, UNSAFE, BaseCase
+from support.case import INVALID, QUORATE, ROOT, STALLED, UNDECIDED, UNFINISHED, UNMET, UNSAFE, BaseCase
 
 ETCD, STORE = "--on=sim:etcd", "--on=sim:store=./driver"
 FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}\n"
@@ -340,7 +340,7 @@ timeline:
 
     def test_a_sweep_is_not_counted_before_its_first_case_is_due(self):
         files = self.scenario(self.SWEEP, 1), self.scenario("timeline: [{ctl: put a 1}]", 1, "other")
-        done = self.json("campaign", *files, ETCD, "--time=1s", "--jobs=1")
+        done = self.json("campaign", *files, ETCD, "--time=1s", "--jobs=1", code=UNFINISHED)
         self.assertEqual((done["runs"], done["sweeps"]), (1, []))
 
     def test_the_sweep_of_a_compaction_interrupts_it(self):

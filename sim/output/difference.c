@@ -171,7 +171,6 @@ void difference_json(const struct shown_difference *shown, struct json *j)
 
 /* Packing and printing --------------------------------------------------------------------------*/
 
-/* The two numbers and the JSON have a line each. The lines for a terminal follow. */
 bool difference_has_caveat(const struct journal *journal, const struct caveat *caveat)
 {
     const struct cluster_states *states = journal->runbook->states;
@@ -179,6 +178,7 @@ bool difference_has_caveat(const struct journal *journal, const struct caveat *c
            states->before.is_taken && states->after.is_taken;
 }
 
+/* The two numbers and the JSON have a line each. The lines for a terminal follow. */
 void difference_pack(const struct journal *journal, struct buf *out)
 {
     const struct cluster_states *states = journal->runbook->states;

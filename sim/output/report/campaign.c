@@ -236,6 +236,7 @@ int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
     buf_add_str(out, "</code></p>\n");
     const struct added_flags added = resultdb_read_added_flags(file->db, 0);
     added_flags_html(&added, out);
+    untested_write(file, out);
     failures_write_states(file, out);
     failures_write_comparison(file, out);
     struct buf outcomes = {.mem = file->mem};

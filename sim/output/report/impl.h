@@ -20,6 +20,7 @@
  *   latency.c    the latency of requests over time, on that page
  *   metric_table.c  outages, elections, share served and latency in numbers, on that page
  *   failures.c   the failures of all runs, with links to their pages
+ *   untested.c   the cases that campaigns have not tested
  *   bugs.c       the known bugs of etcd that runs had
  *   campaign.c   the page about all runs
  *   tests.c      the tests of a suite, with which that page begins
@@ -394,6 +395,9 @@ void bugs_write_totals(struct report_file *file, struct buf *out);
 /* runbook_tables.c: writes the table of which this run is a case; with 0, the newest table of each
  * runbook. */
 void runbook_tables_write(struct report_file *file, int64_t run, struct buf *out);
+
+/* untested.c: writes the cases that the night has not tested, with the reasons. */
+void untested_write(struct report_file *file, struct buf *out);
 
 /* failures.c: writes the section about failures, and about shards that are missing. */
 int failures_write(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;

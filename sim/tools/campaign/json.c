@@ -1,11 +1,37 @@
 /* Writes the summary of a campaign as JSON. */
 #include "base/each.h"
+#include "base/macros.h"
 #include "campaign/added_flags.h"
+#include "campaign/untested.h"
 #include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
 #include "journal/client_damage.h"
 #include "output/left_out.h"
+
+/* Unlike the verdicts of its runs, that of a case includes its gaps, and no accepted failures. */
+static void add_case_verdict(const struct campaign *c, size_t index, struct json *j)
+{
+    const struct part *part = &c->parts.items[index];
+    struct buf reason = {.mem = c->mem};
+    enum verdict verdict = untested_case(c, part->s, &reason);
+    ARRAY_EACH (f, c->result.findings) {
+        const struct occurrence *o = finding_in(f, index);
+        if (o != NULL && standing_counts(f->kind->standing)) {
+            verdict = MAX(verdict, o->kind->verdict);
+        }
+    }
+    json_key(j, "verdict");
+    if (part->runs > 0 || verdict != VERDICT_PASS) {
+        json_cstr(j, verdict_name(verdict));
+    } else {
+        json_null(j);
+    }
+    if (reason.len > 0) {
+        json_key_cstr(j, "not_tested", buf_cstr(&reason));
+    }
+    buf_fini(&reason);
+}
 
 static void add_scenarios(const struct campaign *c, struct json *j)
 {
@@ -17,6 +43,7 @@ static void add_scenarios(const struct campaign *c, struct json *j)
         json_object(j);
         json_key_cstr(j, "scenario", p->s->name);
         json_key_cstr(j, "path", p->s->path);
+        add_case_verdict(c, (size_t)(p - c->parts.items), j);
         json_key_u64(j, "runs", p->runs);
         json_key(j, "outcomes");
         outcome_sums_json(&p->outcomes, j);

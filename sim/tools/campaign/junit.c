@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "campaign/added_flags.h"
 #include "campaign/new_failures.h"
+#include "campaign/untested.h"
 #include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
@@ -107,9 +108,17 @@ static void add_scenario(const struct campaign *c, struct junit_suite *s, size_t
         }
         worst = worst != NULL ? worst : o;
     }
+    struct buf gaps = {.mem = c->mem};
+    const enum verdict of_gaps = untested_gaps(c, part->s->name, &gaps);
+    if (of_gaps != VERDICT_PASS) {
+        buf_printf(&others, "not tested: %s\n", buf_cstr(&gaps));
+    }
     add_causes(c, index, notes, count, &others);
     if (worst != NULL) {
         add_failure(c, s, worst, buf_cstr(&others));
+    } else if (of_gaps != VERDICT_PASS) {
+        buf_printf(&s->message, "not tested: %s", buf_cstr(&gaps));
+        junit_add_element(s, "failure", verdict_name(of_gaps));
     } else if (part->runs == 0) {
         buf_add_str(&s->message, "no run of it was done");
         junit_add_element(s, "skipped", NULL);
@@ -118,6 +127,7 @@ static void add_scenario(const struct campaign *c, struct junit_suite *s, size_t
     junit_add_case(s,
                    slash != NULL ? slice_of(path, (size_t)(slash - path)) : slice_str("scenarios"),
                    part->s->name, part->wall_ns);
+    buf_fini(&gaps);
     buf_fini(&others);
 }
 
@@ -140,6 +150,16 @@ static void add_not_run(struct junit_suite *s, const struct not_run *entry)
     buf_add_str(&s->message, entry->reason);
     junit_add_element(s, "skipped", NULL);
     junit_add_case(s, slice_str("not run"), entry->name, 0);
+}
+
+static bool has_testcase(const struct campaign *c, const char *name)
+{
+    ARRAY_EACH (part, c->parts) {
+        if (!part_is_left_out(part) && strcmp(part->s->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void add_gap(struct junit_suite *s, const struct gap *gap)
@@ -188,7 +208,9 @@ void campaign_junit_with_causes(const struct campaign *c, const struct cause_not
         }
     }
     ARRAY_EACH (gap, c->gaps.list) {
-        add_gap(&s, gap);
+        if (!has_testcase(c, gap->name)) {
+            add_gap(&s, gap);
+        }
     }
     if (c->options.unreached_path != NULL) {
         add_probes(c, &s);

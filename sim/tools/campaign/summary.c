@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "campaign/added_flags.h"
+#include "campaign/untested.h"
 #include "cluster_differences.h"
 #include "holdings.h"
 #include "impl.h"
@@ -101,6 +102,11 @@ static bool column_shown(const struct campaign *c, size_t i)
     return columns[i].always || verdict_sum(c, columns[i].verdict) > 0;
 }
 
+static bool is_untested(const struct campaign *c, const struct part *part)
+{
+    return untested_case(c, part->s, NULL) != VERDICT_PASS;
+}
+
 static void tell_row(const struct campaign *c, const struct part *part, struct buf *out)
 {
     char text[32];
@@ -120,7 +126,8 @@ static void tell_row(const struct campaign *c, const struct part *part, struct b
     add_seconds(&cell, part->slowest_ns);
     buf_printf(out, " %8s", buf_cstr(&cell));
     fmt(text, sizeof(text), "%zu/%zu", fired, steps);
-    buf_printf(out, " %8s\n", steps > 0 ? text : ".");
+    buf_printf(out, " %8s", steps > 0 ? text : ".");
+    buf_add_str(out, is_untested(c, part) ? "  NOT TESTED\n" : "\n");
     buf_fini(&cell);
 }
 
@@ -140,7 +147,8 @@ static void tell_table(const struct campaign *c, bool verbose, struct buf *out)
             (!lists_all && part->runs == 0 && part->s->rounds.cases > 0)) {
             continue; /* tables_tell counts these */
         }
-        if (lists_all || part->runs == 0 || part->verdicts[VERDICT_PASS] < part->runs) {
+        if (lists_all || part->runs == 0 || part->verdicts[VERDICT_PASS] < part->runs ||
+            is_untested(c, part)) {
             tell_row(c, part, out);
         } else {
             hidden++;
@@ -411,6 +419,12 @@ void tell_qualifications(const struct campaign *c, struct buf *out)
     }
     if (c->result.exit == 0 && c->done < c->total && begun < tables_count_parts(c)) {
         buf_printf(out, "; only %zu of %zu scenarios ran", begun, tables_count_parts(c));
+    }
+    const size_t untested = untested_count(c);
+    if (untested > 0) {
+        buf_add_str(out, "; ");
+        campaign_plural(untested, "case", out);
+        buf_add_str(out, " not tested");
     }
     buf_add_str(out, c->has_output_error ? "; some outputs were not written" : "");
 }

@@ -8,6 +8,7 @@
 #include "base/each.h"
 #include "base/sort.h"
 #include "base/text.h"
+#include "campaign/untested.h"
 #include "figures/all_serve.h"
 
 #define MARKED 0.1 /* a relative difference from which a figure is shown before the others */
@@ -133,6 +134,20 @@ void comparison_add_run(struct comparison *c, const struct campaign_run *run)
         }
         add_bounds(series, f, run->seed);
         *ARRAY_PUSH(c->mem, series->samples) = (struct sample){f->value, run->seed};
+    }
+}
+
+void comparison_add_gaps(struct comparison *c, const struct campaign *campaign)
+{
+    for (struct side *side = c->sides.items; side < c->sides.items + c->sides.count; side++) {
+        struct buf reason = {.mem = c->mem};
+        const struct scenario *s;
+        for (size_t i = 0; (s = campaign_scenario(campaign, i)) != NULL; i++) {
+            if (s == side->s) {
+                side->untested_verdict = untested_case(campaign, s, &reason);
+                side->untested = reason.len > 0 ? buf_cstr(&reason) : NULL;
+            }
+        }
     }
 }
 
@@ -295,8 +310,8 @@ void comparison_zeros(const struct comparison *c, struct buf *out)
 bool comparison_has_failed(const struct comparison *c)
 {
     bool failed = false;
-    for (size_t i = 0; i < c->sides.count; i++) {
-        failed = failed || c->sides.items[i].verdicts[VERDICT_PASS] < c->sides.items[i].runs;
+    ARRAY_EACH (side, c->sides) {
+        failed = failed || side->verdicts[VERDICT_PASS] < side->runs || side->untested != NULL;
     }
     return failed;
 }

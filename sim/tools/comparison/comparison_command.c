@@ -121,6 +121,7 @@ static enum verdict run_campaigns(struct comparison_command *c)
             messages_error(c->messages, "%s", buf_cstr(&why));
             c->has_output_error = true;
         }
+        comparison_add_gaps(c->comparison, c->campaigns[i]);
         worst = campaign_worst(c->campaigns[i]) > worst ? campaign_worst(c->campaigns[i]) : worst;
         if (campaign_unfinished(c->campaigns[i])) {
             messages_warn(c->messages,

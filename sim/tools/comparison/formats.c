@@ -30,6 +30,15 @@ static void json_series(const struct series *series, struct json *j)
     buf_fini(&key);
 }
 
+static enum verdict side_verdict(const struct side *side)
+{
+    enum verdict worst = side->runs > 0 ? side->untested_verdict : VERDICT_UNFINISHED;
+    for (enum verdict verdict = worst; verdict < VERDICT_COUNT; verdict++) {
+        worst = side->verdicts[verdict] > 0 ? verdict : worst;
+    }
+    return worst;
+}
+
 static void json_side(const struct comparison *c, const struct side *side, struct json *j)
 {
     json_object(j);
@@ -39,6 +48,7 @@ static void json_side(const struct comparison *c, const struct side *side, struc
     json_key_cstr(j, "server", output_version(side->target));
     json_key(j, "outcomes");
     outcome_sums_json(&side->outcomes, j);
+    json_key_cstr(j, "verdict", verdict_name(side_verdict(side)));
     json_key_u64(j, "runs", side->runs);
     json_key_object(j, "verdicts");
     for (enum verdict verdict = 0; verdict < VERDICT_COUNT; verdict++) {
@@ -47,6 +57,9 @@ static void json_side(const struct comparison *c, const struct side *side, struc
         }
     }
     json_object_end(j);
+    if (side->untested != NULL) {
+        json_key_cstr(j, "not_tested", side->untested);
+    }
     json_key_array(j, "caveats");
     for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
         if (side->caveats[kind] > 0) {
@@ -123,6 +136,7 @@ static void csv_series(const struct side *side, const struct series *series, str
         buf_printf(&not_done, "%s%s", i > 0 ? "; " : "", side->not_done.list.items[i].text);
     }
     csv_text(buf_cstr(&not_done), out);
+    csv_text(side->untested != NULL ? side->untested : "", out);
     out->len--; /* the last field has no comma */
     buf_add_str(out, "\r\n");
     buf_fini(&not_done);
@@ -131,7 +145,7 @@ static void csv_series(const struct side *side, const struct series *series, str
 void comparison_csv(const struct comparison *c, struct buf *out)
 {
     buf_add_str(out, "scenario,case,platform,clients,name,runs,median,p99,worst,worst_seed,"
-                     "failed_runs,not_done\r\n");
+                     "failed_runs,not_done,not_tested\r\n");
     for (size_t i = 0; i < c->sides.count; i++) {
         for (size_t k = 0; k < c->subjects.count; k++) {
             const struct series *series = side_series(&c->sides.items[i], &c->subjects.items[k]);
@@ -203,6 +217,9 @@ void comparison_script(const struct comparison *c, const char *name, struct buf 
     for (size_t i = 0; i < c->sides.count; i++) {
         const struct side *side = &c->sides.items[i];
         const char *title = text_printf(c->mem, "warning for %s: ", side->label);
+        if (side->untested != NULL) {
+            buf_printf(&rest, "%snot tested: %s\n", title, side->untested);
+        }
         side_write_distortions(side, title, &rest);
         side_write_bounds(side, title, &rest);
         for (size_t k = 0; k < side->not_done.list.count; k++) {

@@ -39,6 +39,8 @@ struct side {
     ARRAY(int64_t) all_serve_ns;    /* of the runs that have it; see figures/all_serve.h */
     uint64_t caveats[CAVEAT_COUNT]; /* the number of runs with each kind */
     struct not_done_sums not_done;
+    const char *untested; /* why the case was not tested, whatever its runs say; NULL: it was */
+    enum verdict untested_verdict;
 };
 
 /* How the sides differ in a figure. */
@@ -83,6 +85,7 @@ const char *side_platform(const struct side *side);
 struct sample series_percentile(const struct series *series, size_t percent);
 /* Appends the titles of the figures that are always 0, as a sentence; nothing if there are none. */
 void comparison_zeros(const struct comparison *c, struct buf *out);
+/* True if a run has not passed, or a case was not tested. */
 bool comparison_has_failed(const struct comparison *c);
 /* Returns the scenario of the first side if all are cases of one question; otherwise NULL. */
 const struct scenario *comparison_question(const struct comparison *c);

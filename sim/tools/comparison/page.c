@@ -27,8 +27,13 @@ static void write_side(const struct side *side, struct buf *out)
             buf_add_str(out, " ");
         }
     }
-    buf_add_str(out, "</td>");
-    buf_add_str(out, "<td>");
+    if (side->untested != NULL) {
+        buf_clear(&text);
+        buf_printf(&text, "%s: not tested", verdict_name(side->untested_verdict));
+        page_badge(out, page_verdict_grade(verdict_name(side->untested_verdict), GRADE_UNKNOWN),
+                   buf_cstr(&text));
+    }
+    buf_add_str(out, "</td><td>");
     page_grades(out, &side->outcomes);
     buf_add_str(out, "</td>");
     page_harms_cell(out, &side->outcomes);
@@ -49,6 +54,9 @@ static void write_box(const char *title, const struct side *side, struct buf *te
 static void write_warnings(const struct side *side, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
+    buf_add_str(&text, side->untested != NULL ? side->untested : "");
+    write_box("Not tested", side, &text, out);
+    buf_clear(&text);
     side_write_distortions(side, "", &text);
     write_box("Distorted metrics", side, &text, out);
     buf_clear(&text);

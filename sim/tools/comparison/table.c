@@ -1,5 +1,5 @@
 /* A comparison on a terminal: a block for each figure that differs with a line for each side, the
- * other figures, and the verdicts. These come first if a run has failed.
+ * other figures, and the verdicts. These come first if a case has not passed.
  */
 #include "impl.h"
 
@@ -98,6 +98,13 @@ static void write_verdicts(const struct side *side, struct buf *out)
         }
         separator = ", ";
     }
+    if (side->untested != NULL) {
+        buf_printf(out, "; NOT TESTED, so the case is %s\n    ",
+                   verdict_name(side->untested_verdict));
+        text_wrap(out, side->untested, 4, WIDTH - 4);
+    } else {
+        buf_add_str(out, "\n");
+    }
 }
 
 void comparison_command(const struct comparison *c, struct buf *out)
@@ -113,6 +120,11 @@ void comparison_command(const struct comparison *c, struct buf *out)
             series_percentile(series, 100).value > run.value) {
             chosen = side;
             run = series_percentile(series, 100);
+        }
+        if (side->untested_verdict > worst && side->verdicts[VERDICT_PASS] > 0) {
+            chosen = side;
+            worst = side->untested_verdict;
+            run.seed = side->first_seed[VERDICT_PASS];
         }
         for (enum verdict verdict = worst + 1; verdict < VERDICT_COUNT; verdict++) {
             if (side->verdicts[verdict] > 0) {
@@ -157,7 +169,6 @@ static void write_all_verdicts(const struct comparison *c, int columns, struct b
     for (size_t i = 0; i < c->sides.count; i++) {
         buf_printf(out, "  %-*s   ", columns - 2, c->sides.items[i].label);
         write_verdicts(&c->sides.items[i], out);
-        buf_add_str(out, "\n");
         side_write_distortions(&c->sides.items[i], "    caveat  ", out);
         side_write_bounds(&c->sides.items[i], "    caveat  ", out);
         not_done_sums_write(&c->sides.items[i].not_done, "    caveat  ", out);

@@ -62,6 +62,7 @@ struct call_case {
     uint64_t seed;
     const char *failure; /* its identifier; NULL: there is none */
     const char *reason;
+    const char *gap; /* why it is undecided although its runs have passed; else NULL */
     uint64_t trace_hash;
     uint64_t restarts; /* during a start; the most of any seed */
 };
@@ -212,6 +213,9 @@ bool outage_has_missed(const struct journal *journal);
 bool description_has_missed_outage(struct slice description);
 void case_add_run(const struct call_table *table, struct call_case *c,
                   const struct campaign_run *run);
+/* After the campaign: makes the cases undecided that it has not tested, and adds the reasons to the
+ * gaps of the table. */
+void table_take_gaps(struct call_table *table, const struct campaign *campaign);
 /* Returns a text such as "38 cases: 35 ok, 3 failed". */
 const char *table_totals(const struct call_table *table);
 /* True if the case has a failure, and no earlier one has the same. */

@@ -37,7 +37,7 @@ static void add_case(const struct call_table *table, const struct call_case *c, 
     json_key_u64(j, "runs", c->runs);
     add_text(j, "verdict", c->runs > 0 ? verdict_name(c->verdict) : NULL);
     add_text(j, "identifier", c->failure);
-    add_text(j, "reason", c->reason);
+    add_text(j, "reason", c->gap != NULL ? c->gap : c->reason);
     json_key_u64(j, "restarts", c->restarts);
     add_text(j, "trace_hash",
              c->runs > 0 ? text_printf(table->mem, "%016llx", (unsigned long long)c->trace_hash)

@@ -86,6 +86,10 @@ static void write_case(const struct call_table *table, const struct call_case *c
     say(out, "</td><td class=\"n\">",
         c->delay_ns > 0 ? duration_text(c->delay_ns, table->mem) : "");
     buf_add_str(out, "</td><td>");
+    if (c->gap != NULL) {
+        say(out, "<div>", c->gap);
+        buf_add_str(out, "</div>");
+    }
     if (c->failure != NULL) {
         buf_add_str(out, "<div>");
         xml_escape(out, reason_line(c->reason, 0));

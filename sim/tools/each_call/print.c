@@ -48,7 +48,7 @@ const char *table_legend(const struct call_table *table)
         [RESULT_KNOWN] = " known: --known accepts its failure.",
         [RESULT_NOT_RUN] = " A dot: the case has not run.",
         [RESULT_MISSED] = " missed: the call did not come, or the outage hit no instance.",
-        [RESULT_UNDECIDED] = " ?: the run is undecided."};
+        [RESULT_UNDECIDED] = " ?: the case is undecided."};
     struct buf text = {.mem = table->mem};
     bool has_result[CASE_RESULTS] = {0};
     bool has_restart = false;
@@ -224,6 +224,9 @@ void call_table_text(const struct call_table *table, struct buf *out)
         if (case_has_new_failure(table, i)) {
             add_failure(table, c, out);
         }
+    }
+    ARRAY_EACH (gap, table->gaps) {
+        add_labelled("untested", *gap, out);
     }
     ARRAY_EACH (note, table->notes) {
         add_labelled("note", *note, out);

@@ -1,6 +1,7 @@
 /* The results of the cases. */
 #include "base/macros.h"
 #include "base/text.h"
+#include "campaign/untested.h"
 #include "impl.h"
 #include "journal/known.h"
 #include "runner/moments.h"
@@ -111,6 +112,61 @@ void case_add_run(const struct call_table *table, struct call_case *c,
     c->restarts = MAX(c->restarts, restarts);
 }
 
+/* Adds the gap of this case to the table, unless an earlier case has the same. */
+static void list_gap(struct call_table *table, size_t index)
+{
+    const struct call_case *first = case_at(table, index);
+    const struct call_case *c;
+    size_t count = 0;
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        if (is_same_text(c->gap, first->gap)) {
+            if (i < index) {
+                return;
+            }
+            count++;
+        }
+    }
+    const char *others = count > 1 ? text_printf(table->mem, " and %zu more", count - 1) : "";
+    text_list_add(&table->gaps,
+                  text_printf(table->mem, "Case %s%s: %s", first->name, others, first->gap),
+                  table->mem);
+}
+
+static void take_missed_goals(struct call_table *table, const struct campaign *campaign)
+{
+    struct buf reason = {.mem = table->mem};
+    const struct scenario *s;
+    for (size_t i = 0; (s = campaign_scenario(campaign, i)) != NULL; i++) {
+        if (strcmp(s->path, table->path) == 0) {
+            break;
+        }
+    }
+    if (s != NULL && untested_goals(campaign, s, &reason) != VERDICT_PASS) {
+        text_list_add(&table->gaps, buf_cstr(&reason), table->mem);
+    }
+}
+
+void table_take_gaps(struct call_table *table, const struct campaign *campaign)
+{
+    struct call_case *c;
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        struct buf reason = {.mem = table->mem};
+        if (c->name != NULL && c->result <= RESULT_KNOWN &&
+            untested_gaps(campaign, text_printf(table->mem, "%s.%s", table->name, c->name),
+                          &reason) != VERDICT_PASS) {
+            c->result = RESULT_UNDECIDED;
+            c->verdict = VERDICT_UNDECIDED;
+            c->gap = buf_cstr(&reason);
+        }
+    }
+    for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
+        if (c->gap != NULL) {
+            list_gap(table, i);
+        }
+    }
+    take_missed_goals(table, campaign);
+}
+
 const char *table_totals(const struct call_table *table)
 {
     size_t counts[CASE_RESULTS] = {0};
@@ -129,8 +185,11 @@ const char *table_totals(const struct call_table *table)
                 table->mem);
         }
     }
-    return text_printf(table->mem, "%zu case%s: %s", total, text_plural(total),
-                       text_list_join(parts, ", ", table->mem));
+    const bool hides_gap =
+        table->gaps.count > 0 && counts[RESULT_UNDECIDED] + counts[RESULT_FAILED] == 0;
+    return text_printf(table->mem, "%zu case%s: %s%s", total, text_plural(total),
+                       text_list_join(parts, ", ", table->mem),
+                       hides_gap ? "; undecided, because a part was not tested" : "");
 }
 
 bool cases_fail_alike(const struct call_case *a, const struct call_case *b)

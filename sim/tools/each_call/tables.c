@@ -333,6 +333,7 @@ int each_call_end(struct call_tables *tables, struct buf *why)
     for (size_t i = 0; i < tables->list.count; i++) {
         struct call_table *table = &tables->list.items[i];
         struct buf page = {.mem = table->mem};
+        table_take_gaps(table, tables->campaign);
         if (err == 0 && table->campaign->db != NULL) {
             err = store_table(table, why);
         }

@@ -215,7 +215,7 @@ class BuiltIn(Case):
         file = self.scenario("at: 1s, ctl: put a 1", rest=rest)
         self.assertIn("\nanswer     Because.\n", self.stdout("run", file, "--brief", "--case=3"))
         answers = re.findall(r"answer .*", self.stdout("run", file, "--brief", code=7))
-        self.assertEqual(answers, ["answer     NOT CONFIRMED here, because a run has failed. Because."])
+        self.assertEqual(answers, ["answer     NOT CONFIRMED here, because the scenario did not pass. Because."])
 
     def test_calls_that_took_effect_are_not_called_refused(self):
         file = self.scenario("at: 1s, calls: [{Put: {key: a}, times: 2}, {Put: {key: a, lease: 7}}], expect: {outcome: refused}",

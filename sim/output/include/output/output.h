@@ -62,7 +62,7 @@ void run_save_outcome(const struct run_outcome *o, const struct target *target, 
 /* Appends the question of a scenario and its answer, if it has one. The answer is a text of the
  * file, which only its expectations confirm; so it is in doubt after a failure. */
 void output_answer(const struct scenario *s, bool in_doubt, struct buf *out);
-#define ANSWER_IN_DOUBT "NOT CONFIRMED here, because a run has failed. "
+#define ANSWER_IN_DOUBT "NOT CONFIRMED here, because the scenario did not pass. "
 
 /* comparable.c */
 void output_outcomes(const struct journal *journal, struct buf *out);

@@ -29,6 +29,8 @@ void comparison_add_side(struct comparison *c, const struct scenario *s,
                          const struct target *target);
 /* Adds a run to the side with its scenario. */
 void comparison_add_run(struct comparison *c, const struct campaign_run *run);
+/* Marks the sides that this finished campaign has not tested. */
+void comparison_add_gaps(struct comparison *c, const struct campaign *campaign);
 /* To be called once, after the last run and before the functions below. */
 void comparison_finish(struct comparison *c);
 

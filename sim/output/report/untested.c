@@ -1,0 +1,114 @@
+/* The cases that the campaigns of the last night have not tested, although their runs may have
+ * passed. A campaign stores them as findings. Shards store only counts, which decide once the file
+ * has all of them. */
+#include "base/text.h"
+#include "base/xml.h"
+#include "impl.h"
+#include "journal/warning_verdict.h"
+
+/* The campaigns of the night. `compare` and `runbook` store no attempts. */
+#define TONIGHT                                                                             \
+    "WITH tonight AS (SELECT campaign, iif(test <> '', test || ': ', '') AS prefix "        \
+    "FROM night_attempt UNION SELECT campaign, '' FROM shard WHERE campaign NOT IN "        \
+    "(SELECT campaign FROM attempt) AND build IN (SELECT build FROM run JOIN night_run "    \
+    "USING (run))), complete AS (SELECT * FROM tonight WHERE campaign IN (SELECT campaign " \
+    "FROM shard GROUP BY campaign HAVING sum(finished) = max(shards))) "
+
+struct untested {
+    const char *name;
+    const char *verdict;
+    const char *reason;
+};
+
+struct untested_list {
+    struct mem *mem;
+    ARRAY(struct untested) cases;
+};
+
+static const char *copy_column(sqlite3_stmt *query, int column, struct mem *mem)
+{
+    const char *text = (const char *)sqlite3_column_text(query, column);
+    return text_copy(mem, text != NULL ? text : "");
+}
+
+static void read_stored(sqlite3 *db, struct untested_list *list)
+{
+    static const char sql[] =
+        TONIGHT "SELECT prefix || scenario, title, failure FROM finding JOIN tonight "
+                "USING (campaign) WHERE label = 'NOT TESTED' UNION "
+                "SELECT prefix || substr(name, 1, instr(name, ': ') - 1), 'undecided', "
+                "'no run has seen' || substr(name, instr(name, ': ')) FROM goal JOIN complete "
+                "USING (campaign) WHERE NOT reached ORDER BY 3, 1";
+    sqlite3_stmt *query = NULL;
+    const bool good = sqlite3_prepare_v2(db, sql, -1, &query, NULL) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        *ARRAY_PUSH(list->mem, list->cases) =
+            (struct untested){copy_column(query, 0, list->mem), copy_column(query, 1, list->mem),
+                              copy_column(query, 2, list->mem)};
+    }
+    sqlite3_finalize(query);
+}
+
+static void add_if_undecided(struct untested_list *list, const char *name,
+                             const struct gap_sums *sums)
+{
+    const enum verdict verdict = gap_sums_verdict(sums);
+    if (verdict != VERDICT_PASS) {
+        struct buf reason = {.mem = list->mem};
+        buf_add_str(&reason, "each run of all shards has a gap:\n");
+        gap_sums_write(sums, &reason);
+        *ARRAY_PUSH(list->mem, list->cases) =
+            (struct untested){name, verdict_name(verdict), buf_cstr(&reason)};
+    }
+}
+
+/* The row with the totals has no text, and is the first of its scenario. */
+static void read_shards(sqlite3 *db, struct untested_list *list)
+{
+    static const char sql[] =
+        TONIGHT "SELECT prefix || scenario, line, what, sum(runs), sum(missed) FROM miss "
+                "JOIN complete USING (campaign) GROUP BY campaign, 1, 2, 3 "
+                "ORDER BY campaign, 1, 2, 3";
+    sqlite3_stmt *query = NULL;
+    struct gap_sums sums = {0};
+    const char *name = "";
+    const bool good = sqlite3_prepare_v2(db, sql, -1, &query, NULL) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        const uint64_t line = (uint64_t)sqlite3_column_int64(query, 1);
+        const char *what = copy_column(query, 2, list->mem);
+        const uint64_t missed = (uint64_t)sqlite3_column_int64(query, 4);
+        if (*what != '\0') {
+            gap_sums_entry(&sums, line, slice_str(what), list->mem)->runs = missed;
+            continue;
+        }
+        add_if_undecided(list, name, &sums);
+        name = copy_column(query, 0, list->mem);
+        sums = (struct gap_sums){.runs = (uint64_t)sqlite3_column_int64(query, 3),
+                                 .incomplete = missed};
+    }
+    add_if_undecided(list, name, &sums);
+    sqlite3_finalize(query);
+}
+
+/* Neighbouring cases with the same reason share a box. */
+void untested_write(struct report_file *file, struct buf *out)
+{
+    struct untested_list list = {.mem = file->mem};
+    read_stored(file->db, &list);
+    read_shards(file->db, &list);
+    const struct untested *cases = list.cases.items;
+    for (size_t first = 0, end = 0; first < list.cases.count; first = end) {
+        buf_add_str(out, "<div class=\"why\">");
+        page_badge(out, page_verdict_grade(cases[first].verdict, GRADE_UNKNOWN),
+                   cases[first].verdict);
+        buf_add_str(out, " <strong>Not tested: ");
+        for (; end < list.cases.count && strcmp(cases[end].reason, cases[first].reason) == 0;
+             end++) {
+            buf_add_str(out, text_comma(end - first));
+            xml_escape(out, slice_str(cases[end].name));
+        }
+        buf_add_str(out, "</strong>\n");
+        xml_escape(out, slice_str(cases[first].reason));
+        buf_add_str(out, "</div>\n");
+    }
+}

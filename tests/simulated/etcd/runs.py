@@ -432,8 +432,8 @@ class Faults(Case):
         self.assertIn("other-url: this platform does not support", self.quorate("run", file, *ON, code=6))
 
     def test_a_missing_text_in_the_log_fails_the_step(self):
-        texts = {"zzzzz": 7, "starting an etcd server": 0,
-                 "{etcd: zzzzz, quorated: starting an etcd server}": 7, "{etcd: starting an etcd server, quorated: zzzzz}": 0}
+        texts = {"zzzzz": 7, "became follower": 0,
+                 "{etcd: zzzzz, quorated: became follower}": 7, "{etcd: became follower, quorated: zzzzz}": 0}
         for text, code in texts.items():
             file = self.scenario("crash: n1", f"start: n1, expect: {{log: {text}, within: 1s}}")
             self.quorate("run", file, *ON, code=code)

@@ -90,6 +90,7 @@ static const char *present_name(const char *name)
         {"disk-full", "disk-fault"},
         {"load-of-version-1", "run/never-served"},
         {"other-pages", "usual-flags"},
+        {"partly-tested", "expect/tested"},
         {"rival-request", "lone-request"},
         {"slow-leader", "election/check-quorum"},
         {"step-down", "election/check-quorum"},

@@ -12,6 +12,7 @@
 #include "base/slice.h"
 #include "messages/exit_codes.h"
 #include "messages/user_files.h"
+#include "secrets/secrets.h"
 
 /* Prints a message for the user to the stream `to`. Control characters other than tabs and line
  * feeds are shown as \xNN. Write errors are ignored, because they could not be reported. */
@@ -25,7 +26,9 @@ struct messages *cmd_output(void);
 /* Prints JSON to stdout. */
 void cmd_json(const struct buf *json);
 /* Prints text for another program as it is. Like all of these functions, it hides secrets. */
-void cmd_write(FILE *to, const struct buf *text);
+void cmd_write(FILE *to, enum secrets_syntax syntax, const struct buf *text);
+/* The caller releases the result. */
+struct buf cmd_without_secrets(enum secrets_syntax syntax, struct slice text);
 /* Prints a scenario on stdout, with a warning if it lacks its secrets. */
 void cmd_scenario(const struct buf *text);
 /* Prints text that contains users' input, with control characters made visible. */

@@ -80,7 +80,7 @@ static int list_runs(const struct campaign_command *running, struct campaign *c,
     campaign_tell_misfits(c, line);
     cmd_show(stderr, line);
     for (buf_clear(line); campaign_list_next(c, run_ns, line); buf_clear(line)) {
-        cmd_write(stdout, line);
+        cmd_write(stdout, SECRETS_TEXT, line);
         if (putchar('\n') == EOF) {
             return EXIT_PASS;
         }

@@ -38,7 +38,7 @@ static int go(struct comparison_command *c, int count, char **paths)
         cmd_json(&out);
     } else if (c->csv) {
         comparison_csv(c->comparison, &out);
-        cmd_write(stdout, &out);
+        cmd_write(stdout, SECRETS_CSV, &out);
     } else {
         comparison_table(c->comparison, &out);
         buf_add_str(&out, buf_cstr(&notes));

@@ -44,7 +44,7 @@ void print_annotations(const struct ci_reports *reports, const struct annotation
     if (reports->annotate && annotations->github.len > 0) {
         /* GitHub reads its commands from either stream. */
         FILE *to = prints_json ? stderr : stdout;
-        cmd_write(to, &annotations->github);
+        cmd_write(to, SECRETS_ANNOTATIONS, &annotations->github);
         (void)fflush(to);
     }
 }

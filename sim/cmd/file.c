@@ -16,11 +16,10 @@ static struct mem *text_memory(void)
     return mem_pool_mem(pool);
 }
 
-/* The caller releases the result. */
-static struct buf without_secrets(struct slice text)
+struct buf cmd_without_secrets(enum secrets_syntax syntax, struct slice text)
 {
     struct buf hidden = {.mem = text_memory()};
-    secrets_hide(text, &hidden);
+    secrets_hide(syntax, text, &hidden);
     return hidden;
 }
 
@@ -34,7 +33,7 @@ static bool is_workflow_command(struct slice line)
 /* Prints text in which a terminal or a CI system finds nothing to obey, and no secret. */
 static void print_inert(FILE *to, struct slice original)
 {
-    struct buf hidden = without_secrets(original);
+    struct buf hidden = cmd_without_secrets(SECRETS_TEXT, original);
     const struct slice text = buf_slice(&hidden);
     bool indent = true;
     size_t done = 0;
@@ -67,9 +66,9 @@ __attribute__((format(printf, 2, 0))) static void print_formatted(FILE *to, cons
     }
 }
 
-void cmd_write(FILE *to, const struct buf *text)
+void cmd_write(FILE *to, enum secrets_syntax syntax, const struct buf *text)
 {
-    struct buf hidden = without_secrets(buf_slice(text));
+    struct buf hidden = cmd_without_secrets(syntax, buf_slice(text));
     if (hidden.len > 0) {
         (void)fwrite(hidden.ptr, 1, hidden.len, to);
     }
@@ -78,7 +77,7 @@ void cmd_write(FILE *to, const struct buf *text)
 
 void cmd_scenario(const struct buf *text)
 {
-    cmd_write(stdout, text);
+    cmd_write(stdout, SECRETS_YAML, text);
     if (secrets_occur(buf_slice(text))) {
         cmd_warn("this scenario has $NAME in place of each secret; -o FILE keeps their values");
     }
@@ -86,7 +85,7 @@ void cmd_scenario(const struct buf *text)
 
 void cmd_json(const struct buf *json)
 {
-    struct buf hidden = without_secrets(buf_slice(json));
+    struct buf hidden = cmd_without_secrets(SECRETS_JSON, buf_slice(json));
     /* These control characters may stand in JSON's strings as they are, and nowhere else. */
     for (size_t i = 0; i < hidden.len; i++) {
         uint8_t c = hidden.ptr[i];

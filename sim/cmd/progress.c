@@ -46,24 +46,28 @@ void progress_write(const char *line)
     /* A carriage return cannot replace a line that has wrapped. */
     struct winsize size = {0};
     bool has_width = ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
-    (void)fprintf(stderr, "\r%.*s\x1b[K", has_width ? size.ws_col - 1 : INT_MAX, line);
+    struct buf hidden = cmd_without_secrets(SECRETS_TEXT, slice_str(line));
+    (void)fprintf(stderr, "\r%.*s\x1b[K", has_width ? size.ws_col - 1 : INT_MAX, buf_cstr(&hidden));
     (void)fflush(stderr);
+    buf_fini(&hidden);
 }
 
 /* The terminal itself cuts these lines, which may have wide characters: wrapping is off meanwhile.
  */
 void progress_write_below(struct slice lines)
 {
+    struct buf hidden = cmd_without_secrets(SECRETS_TEXT, lines);
     int count = 0;
     (void)fputs("\r\x1b[J\x1b[?7l", stderr);
-    for (; lines.len > 0; count++) {
-        const struct slice line = slice_cut(&lines, '\n');
+    for (struct slice rest = buf_slice(&hidden); rest.len > 0; count++) {
+        const struct slice line = slice_cut(&rest, '\n');
         (void)fprintf(stderr, "\n%.*s", (int)line.len, (const char *)line.ptr);
     }
     (void)fputs("\x1b[?7h", stderr);
     if (count > 0) {
         (void)fprintf(stderr, "\x1b[%dA", count);
     }
+    buf_fini(&hidden);
 }
 
 static int64_t wall_now(void)

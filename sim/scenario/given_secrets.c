@@ -35,19 +35,39 @@ void given_secrets_in_inputs(const struct run_inputs *inputs, struct mem *mem)
 
 static void search(const struct tree *t, enum secrets_scope scope, struct mem *mem);
 
-/* A list may be the words of a command. */
-static void search_list(const struct tree *t, enum secrets_scope scope, struct mem *mem)
+/* Returns the items, with "" for each that is no text, and NULL after them. */
+static const char **words_of_list(const struct tree *t, struct mem *mem)
 {
     const char **words = mem_zalloc(mem, t->count + 1, sizeof(*words));
     for (size_t i = 0; i < t->count; i++) {
-        const bool is_word = t->items[i]->kind == TREE_SCALAR;
-        words[i] = is_word ? t->items[i]->text : "";
-        if (!is_word) {
+        words[i] = t->items[i]->kind == TREE_SCALAR ? t->items[i]->text : "";
+    }
+    return words;
+}
+
+/* A list may be the words of a command. */
+static void search_list(const struct tree *t, enum secrets_scope scope, struct mem *mem)
+{
+    const char **words = words_of_list(t, mem);
+    for (size_t i = 0; i < t->count; i++) {
+        if (t->items[i]->kind != TREE_SCALAR) {
             search(t->items[i], scope, mem);
         }
     }
     secrets_find_in_words(words, scope);
     mem_free(mem, (void *)words);
+}
+
+static void search_ctl(const struct tree *command, const struct tree *input,
+                       enum secrets_scope scope)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct mem *mem = mem_pool_mem(pool);
+    const char *const *words = command->kind == TREE_LIST ? words_of_list(command, mem)
+                                                          : secrets_split_ctl(command->text, mem);
+    secrets_find_in_ctl(words, input != NULL && input->kind == TREE_SCALAR ? input->text : "",
+                        scope);
+    mem_pool_free(pool);
 }
 
 static void search(const struct tree *t, enum secrets_scope scope, struct mem *mem)
@@ -59,6 +79,10 @@ static void search(const struct tree *t, enum secrets_scope scope, struct mem *m
     }
     for (size_t i = 0; t->kind == TREE_MAP && i < t->count; i++) {
         const char *key = t->keys[i]->text;
+        if (strcmp(key, "ctl") == 0 && t->items[i]->kind != TREE_MAP) {
+            search_ctl(t->items[i], tree_get(t, "stdin"), scope);
+            continue;
+        }
         if (t->items[i]->kind == TREE_SCALAR) {
             secrets_find_in_setting(slice_str(key), slice_str(t->items[i]->text), scope);
         }

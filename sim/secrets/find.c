@@ -9,12 +9,18 @@
 #include "secrets/secrets.h"
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
-#define NESTING_MAX  4 /* of scripts in the words of scripts */
+#define BLANKS       " \t\n"
+#define NESTING_MAX  4      /* of scripts in the words of scripts */
+#define EXPANSION    '\x01' /* stands in a word for a part that the shell fills in */
 
 static void add(struct slice name, struct slice marker, struct slice value,
                 enum secrets_scope scope)
 {
-    if (scope == SECRETS_ALL || !secrets_value_is_weak(value)) {
+    for (ptrdiff_t at; (at = slice_find(marker, EXPANSION)) >= 0;) {
+        marker = slice_from(marker, (size_t)at + 1);
+    }
+    const bool is_known = slice_find(value, EXPANSION) < 0;
+    if (is_known && (scope == SECRETS_ALL || !secrets_value_is_weak(value))) {
         secrets_add(name, marker, value);
     }
 }
@@ -76,6 +82,21 @@ void secrets_find_in_setting(struct slice name, struct slice value, enum secrets
     }
 }
 
+void secrets_find_in_template(struct slice name, struct slice value)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    char *text = text_copy_slice(mem_pool_mem(pool), value);
+    for (char *c = text; *c != '\0'; c++) {
+        const bool begins_part = c == text || c[-1] == ':';
+        if ((begins_part && strchr("$<`", *c) != NULL) || strncmp(c, "${", 2) == 0 ||
+            strncmp(c, "{{", 2) == 0) {
+            *c = EXPANSION;
+        }
+    }
+    secrets_find_in_setting(name, slice_str(text), SECRETS_ALL);
+    mem_pool_free(pool);
+}
+
 /* Command lines ---------------------------------------------------------------------------------*/
 
 struct command {
@@ -115,6 +136,8 @@ static void find_in_word(struct command *c, const char *word)
     const bool is_script = follows_option && last[1] != '-' && text_ends_with(last, "c");
     if (strcmp(c->before[1], "user") == 0 && strcmp(last, "add") == 0) {
         find_in_login(slice_str(word), c->scope);
+    } else if (strncmp(word, "-u", 2) == 0 && word[strcspn(word, "=: ")] == ':') {
+        find_in_login(slice_str(word + 2), c->scope);
     } else if (follows_option && !is_script && *word != '-') {
         secrets_find_in_setting(slice_str(last), slice_str(word), c->scope);
     }
@@ -140,19 +163,34 @@ void secrets_find_in_words(const char *const *words, enum secrets_scope scope)
     }
 }
 
-/* Reads a word as a shell does, and returns the rest. *expands says that its value is not known. */
-static const char *read_word(const char *at, struct buf *word, bool *expands)
+/* Returns the length of the mark that begins an expansion; 0: the text begins otherwise. */
+static size_t expansion_length(const char *at, bool is_shell)
 {
+    if (strncmp(at, "${", 2) == 0) {
+        return strcspn(at, "}");
+    }
+    const bool is_parameter =
+        at[0] == '$' && at[1] != '\0' && strchr(NAME_LETTERS "($?!#*@-", at[1]) != NULL;
+    return is_shell && (is_parameter || *at == '`') ? 1 : 0;
+}
+
+/* Reads a word and returns the rest. A `ctl` step has the quotes of a shell, and ${...}. */
+static const char *read_word(const char *at, bool is_shell, struct buf *word)
+{
+    const char *ends = is_shell ? BLANKS ";&|()<>" : BLANKS;
     char quote = '\0';
-    for (; *at != '\0' && (quote != '\0' || strchr(" \t\n;&|()<>", *at) == NULL); at++) {
+    for (; *at != '\0' && (quote != '\0' || strchr(ends, *at) == NULL); at++) {
         if (*at == quote) {
             quote = '\0';
         } else if (quote == '\0' && (*at == '"' || *at == '\'')) {
             quote = *at;
-        } else if (*at == '\\' && quote != '\'' && at[1] != '\0') {
+        } else if (*at == '\\' && at[1] != '\0' &&
+                   (quote == '\0' || (quote == '"' && strchr("$`\"\\", at[1]) != NULL))) {
             buf_add(word, ++at, 1);
+        } else if (quote != '\'' && expansion_length(at, is_shell) > 0) {
+            buf_add_u8(word, EXPANSION);
+            at += expansion_length(at, is_shell) - 1;
         } else {
-            *expands |= quote != '\'' && (*at == '$' || *at == '`');
             buf_add(word, at, 1);
         }
     }
@@ -165,13 +203,13 @@ static void find_in_script(const char *script, enum secrets_scope scope, int nes
     struct command c = {scope, nesting, {"", ""}};
     for (const char *at = script; *(at += strspn(at, " \t")) != '\0';) {
         struct buf word = {.mem = mem_pool_mem(pool)};
-        bool expands = false;
-        const char *rest = read_word(at, &word, &expands);
+        const char *rest = read_word(at, true, &word);
         const bool is_operator = rest == at;
-        if (expands && strchr(buf_cstr(&word), ' ') != NULL && nesting < NESTING_MAX) {
-            find_in_script(buf_cstr(&word), scope, nesting + 1);
+        if (strchr(buf_cstr(&word), EXPANSION) != NULL && strchr(buf_cstr(&word), ' ') != NULL &&
+            nesting < NESTING_MAX) {
+            find_in_script(buf_cstr(&word), scope, nesting + 1); /* as in A_TOKEN="$(COMMAND)" */
         }
-        find_in_word(&c, is_operator || expands ? "" : buf_cstr(&word));
+        find_in_word(&c, buf_cstr(&word));
         at = is_operator ? at + 1 : rest;
     }
     mem_pool_free(pool);
@@ -183,6 +221,55 @@ void secrets_find_in_script(const char *script, enum secrets_scope scope)
         find_in_script(script, scope, 0);
     }
 }
+
+/* Commands of etcdctl ---------------------------------------------------------------------------*/
+
+/* The input has the password of --user first, and then the new one, which may be repeated. */
+static void find_in_prompts(const char *const *words, struct slice input, enum secrets_scope scope)
+{
+    const char *caller = NULL;
+    const char *changed = NULL;
+    bool has_password = false;
+    bool has_user_command = false;
+    char name[80];
+    for (const char *const *word = words; *word != NULL; word++) {
+        const char *next = word[1] != NULL ? word[1] : "";
+        if (strcmp(*word, "--user") == 0 || strncmp(*word, "--user=", strlen("--user=")) == 0) {
+            caller = strchr(*word, '=') != NULL ? *word + strlen("--user=") : next;
+        } else if (has_user_command &&
+                   (strcmp(*word, "add") == 0 || strcmp(*word, "passwd") == 0)) {
+            changed = *next != '-' ? next : "user";
+        }
+        has_user_command |= strcmp(*word, "user") == 0;
+        has_password |= slice_starts_with(slice_str(*word), "--password");
+    }
+    const bool asks_caller = caller != NULL && strchr(caller, ':') == NULL && !has_password;
+    for (const char *user = asks_caller ? caller : changed; user != NULL && input.len > 0;
+         user = changed) {
+        fmt(name, sizeof(name), "%.60s_PASSWORD", user);
+        add(slice_str(name), slice_str(name), text_trim(text_line(&input)), scope);
+    }
+}
+
+void secrets_find_in_ctl(const char *const *words, const char *input, enum secrets_scope scope)
+{
+    secrets_find_in_words(words, scope);
+    find_in_prompts(words, slice_str(input), scope);
+}
+
+const char *const *secrets_split_ctl(const char *line, struct mem *mem)
+{
+    const char **words = mem_zalloc(mem, strlen(line) / 2 + 2, sizeof(*words));
+    size_t count = 0;
+    for (const char *at = line; *(at += strspn(at, BLANKS)) != '\0';) {
+        struct buf word = {.mem = mem};
+        at = read_word(at, false, &word);
+        words[count++] = buf_cstr(&word);
+    }
+    return words;
+}
+
+/* Variables of this process ---------------------------------------------------------------------*/
 
 bool secrets_expand(const char *text, struct buf *out)
 {

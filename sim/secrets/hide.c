@@ -5,7 +5,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
-#include "secrets/secrets.h"
+#include "impl.h"
 
 #define CUT_BYTES_MIN 4 /* of the beginning of a value, before "..." */
 
@@ -136,16 +136,9 @@ static bool is_meant(const struct secret *secret, struct slice text, size_t at, 
     return stands_alone || !is_word;
 }
 
-struct match {
-    const struct secret *secret; /* NULL: there is none */
-    size_t at;
-    size_t len;
-};
-
-/* Returns the first secret from an offset on; of several there, the longest. */
-static struct match next_match(struct slice text, size_t from)
+struct secret_match secrets_next_match(struct slice text, size_t from)
 {
-    struct match best = {NULL, text.len, 0};
+    struct secret_match best = {NULL, text.len, 0};
     for (size_t at = from; at < text.len && best.secret == NULL && secrets_at(0) != NULL; at++) {
         const bool is_name = at > 0 && text.ptr[at - 1] == '$';
         const struct secret *secret;
@@ -156,7 +149,7 @@ static struct match next_match(struct slice text, size_t from)
             const size_t len = may_begin ? value_length(rest, secret->value) : 0;
             const bool is_hidden = is_name && slice_starts_with(rest, secret->name);
             if (len > best.len && !is_hidden && is_meant(secret, text, at, len)) {
-                best = (struct match){secret, at, len};
+                best = (struct secret_match){secret, at, len};
             }
         }
     }
@@ -165,19 +158,7 @@ static struct match next_match(struct slice text, size_t from)
 
 bool secrets_occur(struct slice text)
 {
-    return next_match(text, 0).secret != NULL;
-}
-
-void secrets_hide(struct slice text, struct buf *out)
-{
-    for (size_t done = 0; done < text.len;) {
-        const struct match match = next_match(text, done);
-        buf_add(out, text.ptr + done, match.at - done);
-        if (match.secret != NULL) {
-            buf_printf(out, "$%s", match.secret->name);
-        }
-        done = match.at + match.len;
-    }
+    return secrets_next_match(text, 0).secret != NULL;
 }
 
 void secrets_shell_word(struct buf *out, const char *before, const char *word)
@@ -187,7 +168,7 @@ void secrets_shell_word(struct buf *out, const char *before, const char *word)
     const struct slice text = slice_str(text_printf(mem, "%s %s", before, word));
     size_t done = strlen(before) + 1;
     do {
-        const struct match match = next_match(text, done);
+        const struct secret_match match = secrets_next_match(text, done);
         if (match.at > done || match.secret == NULL) {
             text_shell_word(out, text_copy_slice(mem, slice_of(text.ptr + done, match.at - done)));
         }

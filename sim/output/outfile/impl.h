@@ -4,12 +4,16 @@
 #include "base/array.h"
 #include "base/each.h"
 #include "outfile/outdir.h"
+#include "secrets/secrets.h"
 
 /* formats.c: returns a phrase such as "a JUnit report". */
 const char *outfile_format_title(enum outfile_format format);
 
 /* outfile.c */
 bool outfile_is_input(const char *path);
+/* Writes like OUTFILE_ANY, but with $NAME in place of each secret. */
+int outfile_write_report(const char *path, enum secrets_syntax syntax, struct slice content,
+                         struct buf *why);
 /* Moves a file to `path`, or to where that link leads. */
 int outfile_move(const char *from, const char *path, struct buf *why);
 

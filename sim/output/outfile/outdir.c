@@ -294,6 +294,21 @@ const char *outdir_staging(struct outdir *dir)
     return dir->staging;
 }
 
+static enum secrets_syntax syntax_of(const char *name)
+{
+    static const struct {
+        const char *ending;
+        enum secrets_syntax syntax;
+    } syntaxes[] = {{".html", SECRETS_MARKUP}, {".svg", SECRETS_MARKUP}, {".json", SECRETS_JSON},
+                    {".yaml", SECRETS_YAML},   {".csv", SECRETS_CSV},    {".gp", SECRETS_GNUPLOT}};
+    for (size_t i = 0; i < sizeof(syntaxes) / sizeof(syntaxes[0]); i++) {
+        if (text_ends_with(name, syntaxes[i].ending)) {
+            return syntaxes[i].syntax;
+        }
+    }
+    return SECRETS_TEXT;
+}
+
 int outdir_write(struct outdir *dir, const char *name, struct slice content)
 {
     const char *staging = outdir_staging(dir);
@@ -301,12 +316,7 @@ int outdir_write(struct outdir *dir, const char *name, struct slice content)
         outfile_make_directory(dirname(join(dir, staging, name)), dir->why) != 0) {
         return ERR_IO;
     }
-    struct buf hidden = {.mem = dir->mem};
-    secrets_hide(content, &hidden);
-    const int err =
-        outfile_write(join(dir, staging, name), OUTFILE_ANY, buf_slice(&hidden), dir->why);
-    buf_fini(&hidden);
-    return err;
+    return outfile_write_report(join(dir, staging, name), syntax_of(name), content, dir->why);
 }
 
 /* Calls `visit` for each entry of a staged directory, until one fails. */

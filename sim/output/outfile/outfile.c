@@ -245,11 +245,36 @@ static bool store_privately(struct destination *to, struct slice content)
     return is_stored;
 }
 
-static bool store_without_secrets(const struct destination *to, struct slice content,
-                                  struct mem *mem)
+static enum secrets_syntax syntax_of(enum outfile_format format)
+{
+    switch (format) {
+    case OUTFILE_JUNIT:
+    case OUTFILE_SUITE_JUNIT:
+    case OUTFILE_REPORT_PAGE:
+    case OUTFILE_COMPARISON_PAGE:
+    case OUTFILE_CHECKUP_PAGE:
+    case OUTFILE_TABLE_PAGE:
+    case OUTFILE_CALLS_PICTURE: return SECRETS_MARKUP;
+    case OUTFILE_CODE_QUALITY:
+    case OUTFILE_CHECKUP_JSON: return SECRETS_JSON;
+    case OUTFILE_NEW:
+    case OUTFILE_ANY:
+    case OUTFILE_RUNBOOK_CASES:
+    case OUTFILE_CALL_CASES:
+    case OUTFILE_CHECKUP_SCENARIO: return SECRETS_YAML;
+    case OUTFILE_CHART_SCRIPT: return SECRETS_GNUPLOT;
+    case OUTFILE_COMPARISON_CSV: return SECRETS_CSV;
+    case OUTFILE_EXPORT_NOTE:
+    case OUTFILE_MANIFEST: break;
+    }
+    return SECRETS_TEXT;
+}
+
+static bool store_without_secrets(const struct destination *to, enum secrets_syntax syntax,
+                                  struct slice content, struct mem *mem)
 {
     struct buf hidden = {.mem = mem};
-    secrets_hide(content, &hidden);
+    secrets_hide(syntax, content, &hidden);
     const bool is_stored = store(to, buf_slice(&hidden));
     buf_fini(&hidden);
     return is_stored;
@@ -269,9 +294,20 @@ int outfile_write(const char *path, enum outfile_format format, struct slice con
     } else if (needs_secrets(format) && !to.is_stream) {
         is_stored = store_privately(&to, content);
     } else {
-        is_stored = store_without_secrets(&to, content, why->mem);
+        is_stored = store_without_secrets(&to, syntax_of(format), content, why->mem);
     }
     return is_stored ? 0 : outfile_fail(path, why);
+}
+
+int outfile_write_report(const char *path, enum secrets_syntax syntax, struct slice content,
+                         struct buf *why)
+{
+    struct destination to;
+    const int err = check(path, OUTFILE_ANY, &to, why);
+    if (err != 0) {
+        return err;
+    }
+    return store_without_secrets(&to, syntax, content, why->mem) ? 0 : outfile_fail(path, why);
 }
 
 void outfile_remove(const char *path, enum outfile_format format, struct mem *mem)

@@ -30,8 +30,8 @@ const char *settings_last_name(const char *path)
 void settings_push(struct settings *s, struct setting_list *list, struct setting item)
 {
     item.path = s->path;
-    if (item.name != NULL && item.value != NULL && !settings_is_unresolved(item.value)) {
-        secrets_find_in_setting(slice_str(item.name), slice_str(item.value), SECRETS_ALL);
+    if (item.name != NULL && item.value != NULL) {
+        secrets_find_in_template(slice_str(item.name), slice_str(item.value));
     }
     if (list->count < SETTINGS_MAX) {
         *ARRAY_PUSH(s->mem, *list) = item;

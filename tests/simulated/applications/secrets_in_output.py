@@ -7,9 +7,10 @@ import re
 import sqlite3
 import sys
 import unittest
+from xml.etree import ElementTree
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import UNMET, BaseCase
+from support.case import UNDECIDED, UNMET, BaseCase
 
 MARK = "Zq7x"  # each secret has it, also after any character that gets escaped
 ODD = f"""{MARK} a'b"c<d>&e\\f%g${MARK}"""
@@ -78,6 +79,12 @@ class Options(Case):
         self.quorate("run", scenario, "--on=sim:etcd", "--db=r.db", "--flag=auth-token=simple", "--env=TOKEN_FILE=/etc/token")
         self.assertEqual((self.dir / "r.db").stat().st_mode & 0o777, 0o644)
 
+    def test_a_password_beside_a_variable_of_the_shell(self):
+        command = (f'w=false --dsn=postgres://bob:{MARK}-url@$HOSTNAME/db -uann:{MARK}-short '
+                   f'--user "$ME:{MARK}-login" --api-token={MARK}-end$ --password=a$PART --secret=${{A:-b}}cdefgh')
+        said = self.quorate("run", self.write_scenario(FAILING + "apps: {w: {}}"), "--app", command, code=UNMET)
+        self.assertIn("--password=a$PART --secret=${A:-b}cdefgh", said)
+
     def test_a_runbook(self):
         self.write("script.sh", 'set -x; etcdctl --endpoints=10.0.0.1:2379 put a "$1"; exit 1')
         self.quorate("runbook", "--jobs=1", "--members=1", "--root-password", f"{MARK}-root", "--",
@@ -99,6 +106,20 @@ class Files(Case):
         self.quorate("record", "--db=r.db", "-o", "recorded.yaml", *app)
         self.assertEqual({name for name in self.private_files() if not name.startswith("out")},
                          {"s.yaml", "r.db", "recorded.yaml"})
+
+    def test_passwords_of_steps(self):
+        scenario = self.write_scenario(FAILING + "expect: [{at: end, elections: 5}]",
+                                       f"ctl: user add dora --interactive=false, stdin: {MARK}-add",
+                                       f"ctl: [user, passwd, dora, --interactive=false], stdin: {MARK}-new",
+                                       f"ctl: 'user add bob:Pa$$w;&{MARK}'",
+                                       "ctl: put a, stdin: plain-value", "ctl: get a, expect: {stdout: other}")
+        said = self.quorate("run", scenario, "--db=r.db", "--trace", "--verbose", code=UNMET)
+        for part in "$DORA_PASSWORD", "$DORA_PASSWORD_2", "$BOB_PASSWORD", "plain-value":
+            self.assertIn(part, said)
+        self.quorate("report", "--db=r.db", "-o", "report")
+        self.quorate("report", "--db=r.db", "--markdown")
+        self.quorate("record", "--db=r.db", "-o", "recorded.yaml")
+        self.assertEqual(self.private_files(), {"s.yaml", "r.db", "recorded.yaml"})
 
     def test_a_suite_takes_secrets_from_its_file_or_the_environment(self):
         self.write_scenario(FAILING + "expect: [{at: end, elections: 5}]")
@@ -123,6 +144,46 @@ class Files(Case):
         self.write("start.sh", f"ETCD_ROOT_PASSWORD={MARK}-root\netcd --name a $ETCD_ROOT_PASSWORD\n")
         said = self.quorate("run", self.write_scenario(FAILING), "--on=sim:etcd", "--config-file=start.sh", code=2)
         self.assertIn('"$ETCD_ROOT_PASSWORD" is no flag', said)
+        self.write("start.sh", f"DSN=https://bob:{MARK}-url@$HOST/\netcd --name a $DSN\n")
+        said = self.quorate("run", self.write_scenario(FAILING), "--on=sim:etcd", "--config-file=start.sh", code=UNDECIDED)
+        self.assertIn("bob:$BOB_PASSWORD@", said)
+
+
+class Structure(Case):
+    WORDS = ("failure", "testcase", "classname", "default", "verdict", "function", "return", "viewport", "middle",
+             "terminal", "output", "members", "scenario", "file=s", "error ", "quot;x")
+
+    def keys(self, value):
+        if isinstance(value, dict):
+            return [(key, self.keys(item)) for key, item in value.items()]
+        return [self.keys(item) for item in value] if isinstance(value, list) else None
+
+    def structure(self, name, passwords):
+        """Returns the outputs of a failing scenario without their texts."""
+        variables = ",".join(f"A{i}_PASSWORD={word}" for i, word in enumerate(passwords))
+        given = "s.yaml", "--on=sim:etcd", "--env", variables
+        said = self.quorate("campaign", *given, "--seeds=1..1", "--jobs=1", f"--junit={name}.xml", "--annotate", code=UNMET)
+        result = self.stdout("run", *given, "--json", f"--db={name}.db", code=UNMET)
+        self.quorate("report", f"--db={name}.db", "-o", name)
+        page = (self.dir / name / "timeline.html").read_text()
+        [chart] = (self.dir / name).glob("*.gp")
+        self.assertEqual(chart.stat().st_mode & 0o777, 0o644)
+        return {"junit": [(element.tag, list(element.attrib)) for element in ElementTree.parse(f"{name}.xml").iter()],
+                "annotations": re.findall(r"^::\w+ \w+=", said, re.M),
+                "json": self.keys(json.loads(result)),
+                "data": self.keys(json.loads(re.search(r'id="data">(.*?)</script>', page, re.S)[1])),
+                "script": page[page.index("<script>"):],
+                "tags": re.findall(r"<[^>]*>", page[:page.index("<script")]),
+                "chart": chart.read_text().rpartition("EOD\n")[2],
+                "yaml": re.findall(r"^\S+", self.stdout("record", f"--db={name}.db"), re.M)}
+
+    def test_passwords_that_are_words_of_a_format_leave_it_intact(self):
+        self.write_scenario(FAILING + "expect: [{at: end, elections: 5}]")
+        usual = self.structure("usual", [f"{MARK}-{i:03}" for i in range(len(self.WORDS) + 1)])
+        for part, structure in self.structure("words", [*self.WORDS, f"{MARK}-end\\"]).items():
+            with self.subTest(part):
+                self.assertTrue(structure)
+                self.assertEqual(structure, usual[part])
 
 
 if __name__ == "__main__":

@@ -38,18 +38,35 @@ enum secrets_scope {
 /* Takes a variable, a flag or a key with its exact value. It is a secret if its name says so, or
  * has one in the form USER:PASSWORD of a `user` or a URL. */
 void secrets_find_in_setting(struct slice name, struct slice value, enum secrets_scope scope);
+/* The same for a value with placeholders such as ${NAME} or {{ name }}, which are no secrets. */
+void secrets_find_in_template(struct slice name, struct slice value);
 /* Takes the arguments of a program, which end with NULL. */
 void secrets_find_in_words(const char *const *words, enum secrets_scope scope);
 void secrets_find_in_script(const char *script, enum secrets_scope scope);
+/* Takes the arguments of etcdctl, and the input from which it reads a password that they lack. */
+void secrets_find_in_ctl(const char *const *words, const char *input, enum secrets_scope scope);
+/* Returns the words of a `ctl` step, for that function. They end with NULL. */
+const char *const *secrets_split_ctl(const char *line, struct mem *mem);
 /* Appends the text with this process's variable for each $NAME that marks a secret. Returns false,
  * with only the name in `out`, if one is not set. */
 bool secrets_expand(const char *text, struct buf *out);
 
-/* Outputs (hide.c) ------------------------------------------------------------------------------*/
+/* Outputs (hide.c, syntax.c) --------------------------------------------------------------------*/
+
+enum secrets_syntax {
+    SECRETS_TEXT,
+    SECRETS_JSON,
+    SECRETS_YAML,
+    SECRETS_MARKUP, /* XML, SVG or HTML */
+    SECRETS_CSV,
+    SECRETS_GNUPLOT,
+    SECRETS_ANNOTATIONS /* GitHub's workflow commands */
+};
 
 /* These also recognize a value that is wrapped, cut, or escaped for JSON, XML, a URL or a shell. */
 bool secrets_occur(struct slice text);
-void secrets_hide(struct slice text, struct buf *out);
+/* Leaves the keys, tags and code of that syntax as they are. */
+void secrets_hide(enum secrets_syntax syntax, struct slice text, struct buf *out);
 /* Like text_shell_word, with "$NAME" for each secret. `before` is the previous word, or "". */
 void secrets_shell_word(struct buf *out, const char *before, const char *word);
 

@@ -1,14 +1,18 @@
 /* The line that shows how far a run has come. */
+#define _DEFAULT_SOURCE /* for fileno */
 #include "progress.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/duration.h"
 #include "base/mem.h"
+#include "secrets/secrets.h"
 
 static void assert_line(int64_t time_ns, int64_t total_ns, int64_t wall_ns, const char *wanted)
 {
@@ -59,6 +63,24 @@ static void test_time_limit_counts_if_it_comes_before_the_last_run(void **state)
     assert_part(10, 2 * MIN_NS, MIN_NS, 100);
 }
 
+static void test_lines_have_no_secrets(void **state)
+{
+    (void)state;
+    char shown[256] = "";
+    FILE *file = tmpfile();
+    const int saved = dup(STDERR_FILENO);
+    secrets_add(slice_str("API_TOKEN"), slice_str("API_TOKEN"), slice_str("Zq7x-token"));
+    dup2(fileno(file), STDERR_FILENO);
+    progress_write("line Zq7x-token");
+    progress_write_below(slice_str("first\nbelow Zq7x-token\n"));
+    dup2(saved, STDERR_FILENO);
+    close(saved);
+    assert_true(pread(fileno(file), shown, sizeof(shown) - 1, 0) > 0);
+    assert_int_equal(fclose(file), 0);
+    assert_non_null(strstr(shown, "line $API_TOKEN"));
+    assert_non_null(strstr(shown, "below $API_TOKEN"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -66,6 +88,7 @@ int main(void)
         cmocka_unit_test(test_warm_up_and_settle_phase_are_outside_of_the_timeline),
         cmocka_unit_test(test_line_without_a_known_end_has_only_the_simulated_time),
         cmocka_unit_test(test_time_limit_counts_if_it_comes_before_the_last_run),
+        cmocka_unit_test(test_lines_have_no_secrets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -222,11 +222,36 @@ static const char *prefix_of(const yaml_node_t *key)
     return NULL;
 }
 
+/* The flags of client-transport-security have no prefix, but etcd ignores other flags there. */
+static bool is_misplaced(const struct parse *p, const yaml_node_t *key)
+{
+    static const char *const of_clients[] = {"allowed-cn",
+                                             "allowed-hostname",
+                                             "auto-tls",
+                                             "ca-file",
+                                             "cert-file",
+                                             "client-cert-allowed-cn",
+                                             "client-cert-allowed-hostname",
+                                             "client-cert-auth",
+                                             "client-cert-file",
+                                             "client-crl-file",
+                                             "client-key-file",
+                                             "crl-file",
+                                             "key-file",
+                                             "trusted-ca-file"};
+    bool belongs = *p->prefix != '\0' || key->type != YAML_SCALAR_NODE;
+    for (size_t i = 0; i < sizeof(of_clients) / sizeof(of_clients[0]) && !belongs; i++) {
+        belongs = http_same_name(text_of(key), slice_str(of_clients[i]));
+    }
+    return !belongs;
+}
+
 static int add_pair(void *data, const yaml_node_t *key, yaml_node_t *value)
 {
     struct parse *p = data;
     if (p->prefix != NULL) {
-        return add_entry(p, p->prefix, key, value);
+        return add_entry(p, is_misplaced(p, key) ? "client-transport-security." : p->prefix, key,
+                         value);
     }
     if (prefix_of(key) == NULL || is_null(value)) {
         return add_entry(p, "", key, value);

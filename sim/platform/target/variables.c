@@ -1,4 +1,9 @@
 /* Environment variables for members. */
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "base/text.h"
 #include "impl.h"
 
@@ -68,4 +73,31 @@ int target_set_variables(struct target *target, struct text_list given, struct b
         variables_set(target, name, at + len + 1, why->mem);
     }
     return 0;
+}
+
+static bool file_has_text(const char *path, const char *text)
+{
+    struct stat status;
+    bool found = false;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    const size_t size = fstat(fd, &status) == 0 ? (size_t)status.st_size : 0;
+    void *bytes = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
+    if (bytes != MAP_FAILED) {
+        found = memmem(bytes, size, text, strlen(text)) != NULL;
+        munmap(bytes, size);
+    }
+    close(fd);
+    return found;
+}
+
+bool target_names_variable(const struct target *target, const char *name)
+{
+    bool found = file_has_text(target->path, name);
+    for (size_t i = 0; i < target->program_count && !found; i++) {
+        found = file_has_text(target->programs[i].path, name);
+    }
+    return found;
 }

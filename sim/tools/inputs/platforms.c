@@ -52,11 +52,31 @@ static int read_programs(struct target *target, struct text_list given, struct b
     return 0;
 }
 
-static int read_variables(struct target *target, struct text_list given, struct buf *why,
+/* Refuses a NAME=VALUE that is meant for etcd, and that etcd would ignore. */
+static int check_variable(const struct target *target, const char *assignment, struct buf *why)
+{
+    const char *name = mem_strdup(why->mem, assignment, strcspn(assignment, "="));
+    const char *flag = settings_intended_flag(why->mem, name);
+    const bool is_for_etcd = flag != NULL || slice_starts_with(slice_str(name), "ETCD_");
+    if (!target->etcd || !is_for_etcd || target_names_variable(target, name)) {
+        return 0;
+    }
+    buf_printf(why, "--env: %s ignores %s; remove it", target->version, name);
+    if (flag != NULL) {
+        buf_printf(why, ", or use --flag %s=VALUE", flag);
+    }
+    return ERR_USAGE;
+}
+
+/* The scripts of pods have variables of their own, so the run reports those that etcd ignores. */
+static int read_variables(struct target *target, const struct run_inputs *inputs, struct buf *why,
                           struct messages *messages)
 {
+    const struct text_list given = inputs->env;
+    const bool has_pods = members_are_pods(&inputs->apps.member);
     for (size_t i = 0; i < given.count; i++) {
-        if (target_set_variables(target, (struct text_list){&given.items[i], 1}, why) != 0) {
+        if (target_set_variables(target, (struct text_list){&given.items[i], 1}, why) != 0 ||
+            (!has_pods && check_variable(target, given.items[i], why) != 0)) {
             messages_blame(messages, "--env", i);
             return ERR_USAGE;
         }
@@ -256,7 +276,7 @@ static struct target *open_target(const char *name, const struct run_inputs *giv
     struct target *target = mem_alloc(mem, sizeof(*target));
     if (find_server(name, target, &why, messages) != 0 ||
         read_programs(target, given->programs, &why, messages) != 0 ||
-        read_variables(target, given->env, &why, messages) != 0 ||
+        read_variables(target, given, &why, messages) != 0 ||
         (given->config_file != NULL && take_config(config, target, &why, messages) != 0) ||
         read_flags(target, given->flags, &why, messages) != 0) {
         messages_error(messages, "%s", buf_cstr(&why));

@@ -1,1 +1,1 @@
-quorate_module(settings DEPS base LIBS secrets server systemd_unit PkgConfig::YAML)
+quorate_module(settings DEPS base LIBS scenario secrets server systemd_unit PkgConfig::YAML)

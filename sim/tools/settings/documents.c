@@ -333,3 +333,28 @@ int documents_read(struct settings *s, struct slice text, struct buf *why)
     yaml_parser_delete(&parser);
     return err;
 }
+
+void documents_note_further(struct settings *s, struct slice text)
+{
+    yaml_parser_t parser;
+    yaml_document_t document;
+    size_t line = 0;
+    if (text.len == 0 || !yaml_parser_initialize(&parser)) {
+        return;
+    }
+    yaml_parser_set_input_string(&parser, text.ptr, text.len);
+    for (bool is_first = true, more = true;
+         more && line == 0 && yaml_parser_load(&parser, &document); is_first = false) {
+        const yaml_node_t *root = yaml_document_get_root_node(&document);
+        more = root != NULL;
+        if (more && !is_first && (root->type != YAML_SCALAR_NODE || *node_text(root) != '\0')) {
+            line = node_line(root);
+        }
+        yaml_document_delete(&document);
+    }
+    line = parser.problem != NULL ? parser.problem_mark.line + 1 : line;
+    if (line > 0) {
+        settings_note_ignored(s, line, "etcd reads only the first YAML document; remove the `---`");
+    }
+    yaml_parser_delete(&parser);
+}

@@ -3,19 +3,58 @@
 #include <fnmatch.h>
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "impl.h"
+#include "scenario/etcd_settings.h"
+#include "scenario/replaced_settings.h"
 
-/* Returns the flag that a variable stands for; NULL: its name does not begin with ETCD_. */
-static const char *flag_of(struct settings *s, const char *variable)
+static const char *spelled_as_flag(struct mem *mem, const char *name)
 {
-    if (!slice_starts_with(slice_str(variable), "ETCD_")) {
-        return NULL;
-    }
-    char *flag = text_copy(s->mem, variable + strlen("ETCD_"));
+    char *flag = text_copy(mem, name);
     for (char *c = flag; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? '-' : tolower((unsigned char)*c));
     }
     return flag;
+}
+
+/* Returns the flag that a variable stands for; NULL: it is not ETCD_ with a name in capitals. */
+static const char *flag_of(struct settings *s, const char *variable)
+{
+    const bool is_for_etcd = slice_starts_with(slice_str(variable), "ETCD_") &&
+                             strpbrk(variable, "abcdefghijklmnopqrstuvwxyz") == NULL;
+    return is_for_etcd ? spelled_as_flag(s->mem, variable + strlen("ETCD_")) : NULL;
+}
+
+static const char *variable_of(struct settings *s, const char *flag)
+{
+    char *name = text_printf(s->mem, "ETCD_%s", flag);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
+    }
+    return name;
+}
+
+/* True for etcd, and for a word such as etdc, etc or etcdd. */
+static bool resembles_etcd(struct slice word)
+{
+    size_t shared = 0;
+    for (const char *c = "etcd"; *c != '\0'; c++) {
+        shared += slice_find(word, (uint8_t)*c) >= 0 ? 1 : 0;
+    }
+    return shared >= 3 && word.len <= shared + 1;
+}
+
+const char *settings_intended_flag(struct mem *mem, const char *variable)
+{
+    const char *whole = spelled_as_flag(mem, variable);
+    const char *dash = strchr(whole, '-');
+    if (dash == NULL) {
+        return NULL;
+    }
+    if (resembles_etcd(slice_of(whole, (size_t)(dash - whole)))) {
+        return etcd_setting_nearest(dash + 1);
+    }
+    return settings_is_flag(whole) && replacement_of(whole) == NOT_REPLACED ? whole : NULL;
 }
 
 /* unset and env ---------------------------------------------------------------------------------*/
@@ -210,10 +249,7 @@ void environment_check_flags(struct settings *s, size_t first_flag, size_t first
     }
     for (size_t k = first_flag; k < s->list.count; k++) {
         const struct setting *flag = &s->list.items[k];
-        char *name = text_printf(s->mem, "ETCD_%s", flag->name);
-        for (char *c = name; *c != '\0'; c++) {
-            *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
-        }
+        const char *name = variable_of(s, flag->name);
         for (size_t i = s->variables.count; i-- > 0;) {
             const struct setting *variable = &s->variables.items[i];
             const bool is_own = i >= first_own && variable->scope != SCOPE_REMOVED;
@@ -243,16 +279,40 @@ static bool is_emptied(const struct settings *s, const char *name)
     return false;
 }
 
+/* True if the files themselves use the variable. */
+static bool is_used(struct settings *s, const char *name)
+{
+    bool found = false;
+    for (const char *at = buf_cstr(&s->texts); (at = strchr(at, '$')) != NULL; at++) {
+        const char *used = at + 1 + strspn(at + 1, "{(");
+        found |= slice_eq_str(slice_of(used, strspn(used, NAME_LETTERS)), name);
+    }
+    return found;
+}
+
 /* True for a variable such as ETCD_OPTS, which is no flag, and which the files themselves use. */
 static bool is_auxiliary(struct settings *s, const char *name)
 {
-    const char *texts = buf_cstr(&s->texts);
-    bool is_used = strcmp(name, "ETCD_UNSUPPORTED_ARCH") == 0;
-    for (const char *at = texts; (at = strchr(at, '$')) != NULL; at++) {
-        const char *used = at + 1 + strspn(at + 1, "{(");
-        is_used |= slice_eq_str(slice_of(used, strspn(used, NAME_LETTERS)), name);
+    return (is_used(s, name) || strcmp(name, "ETCD_UNSUPPORTED_ARCH") == 0) &&
+           !settings_is_flag(flag_of(s, name));
+}
+
+/* Reports a variable that etcd does not take for a flag. */
+static void note_other(struct settings *s, const struct setting *variable)
+{
+    static const char *const of_go[] = {"GOMAXPROCS", "GOGC", "GOMEMLIMIT", "GODEBUG"};
+    const char *flag = settings_intended_flag(s->mem, variable->name);
+    s->path = variable->path;
+    if (flag != NULL) {
+        settings_note_gap(s, variable->line, "%s is left out: etcd reads %s only from %s",
+                          variable->name, flag, variable_of(s, flag));
+    } else if (s->needs_start && text_is_among(variable->name, of_go, COUNT(of_go))) {
+        settings_note_gap(s, variable->line, "%s is left out: it is no flag; move it to --env",
+                          variable->name);
+    } else if (s->needs_start) {
+        buf_printf(&s->notes, "%s:%zu: %s is left out: it is no setting of etcd\n", s->path,
+                   variable->line, variable->name);
     }
-    return is_used && !settings_is_flag(flag_of(s, name));
 }
 
 void environment_take(struct settings *s)
@@ -265,6 +325,8 @@ void environment_take(struct settings *s)
             s->path = variable->path;
             settings_flag(s, text_printf(s->mem, "%s=%s", flag, command_value(s, i)),
                           variable->line, SETTING_VARIABLE);
+        } else if (flag == NULL && reaches_etcd(s, variable) && !is_used(s, variable->name)) {
+            note_other(s, variable);
         }
     }
     ARRAY_EACH (variable, s->variables) {

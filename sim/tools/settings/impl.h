@@ -147,5 +147,7 @@ bool documents_is_key_of_k3s(const char *name);
 /* Reads YAML or JSON that configures etcd through another program, and then sets `form`. Returns
  * ERR_INVALID if it is no map of YAML, and ERR_USAGE with the cause if it is refused. */
 int documents_read(struct settings *s, struct slice text, struct buf *why);
+/* Reports what follows the first document of etcd's own file. */
+void documents_note_further(struct settings *s, struct slice text);
 
 #endif

@@ -238,10 +238,12 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     bool is_own = is_file_of_etcd(s, text);
     /* A space in the place of a no-break space can make valid YAML invalid. */
     if (!is_own && is_file_of_etcd(s, original)) {
+        documents_note_further(s, original);
         return server_file_flags(s->mem, original, take_key, s, mistake, sizeof(mistake));
     }
     note_no_break_space(s, original);
     if (is_own) {
+        documents_note_further(s, text);
         return server_file_flags(s->mem, text, take_key, s, mistake, sizeof(mistake));
     }
     if (slice_find(text, 0) >= 0 || line_with(text, metrics) > 0) {
@@ -273,6 +275,7 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     }
     if (s->form == NULL) {
         err = server_file_flags(s->mem, text, take_key, s, mistake, sizeof(mistake));
+        documents_note_further(s, text);
     }
     if (s->form == NULL) {
         bool has_tabs = err != 0 && text_find(text, "\n\t") >= 0;

@@ -97,6 +97,14 @@ class Omissions(Case):
         for text, part in (("name: a\nheartbeat-intervall: 50", "heartbeat-intervall"),
                            ("name: a\nlisten-clinet-urls: http://a:2379", "listen-clinet-urls"),
                            ("ETCD_SNAPSHOT_COUNTS=5", "snapshot-counts"),
+                           ("name: a\nclient-transport-security:\n  snapshot-count: 5",
+                            "client-transport-security.snapshot-count"),
+                           ("snapshot-count: 5\n---\nelection-timeout: 3000", "line 3"),
+                           ("ETCD_NAME=a\netcd_snapshot_count=5", "line 2"),
+                           ("ETCD_NAME=a\nETCD_snapshot_count=5", "line 2"),
+                           ("ETCD_NAME=a\nETDC_SNAPSHOT_COUNT=5", "line 2"),
+                           ("ETCD_NAME=a\nSNAPSHOT_COUNT=5", "line 2"),
+                           ("ETCD_NAME=a\nGOMAXPROCS=1", "line 2"),
                            ("etcd --auth-token jwt,priv-key=/etc/jwt.key,sign-method=RS256", "auth-token"),
                            ("etcd --name a $MORE", "line 1"),
                            ("etcd --name a\n  --snapshot-count 5", "line 2"),
@@ -105,6 +113,18 @@ class Omissions(Case):
             with self.subTest(text):
                 self.assertIn(f"did not reach the members: {part}; correct them", self.run_with(text, UNDECIDED))
         self.run_with("", UNDECIDED, "--omitted-keys=heartbeat-intervall")  # as in the printed command
+
+    def test_a_variable_of_another_program_is_only_listed(self):
+        said = self.run_with("ETCD_NAME=a\nETCDCTL_CERT_FILE=/c\nPOD_NAME=a\nTZ=UTC", 0)
+        self.assertIn("settings:4: TZ is left out", said)
+        self.run_with("---\nsnapshot-count: 5\n---\n# nothing", 0)
+
+    def test_a_variable_that_etcd_would_ignore_is_refused(self):
+        for name in "ETCD_ELECTION_TIMEOUT_MS", "ETDC_ELECTION_TIMEOUT":
+            self.assertIn(f"ignores {name}; remove it, or use --flag election-timeout=",
+                          self.run_with("", INVALID, f"--env={name}=5000"))
+        self.assertIn("ignores ETCD_COLOR", self.run_with("", INVALID, "--env=ETCD_COLOR=red"))
+        self.run_with("", 0, "--env=GOGC=50")
 
     def test_what_a_run_replaces_is_only_listed(self):
         said = self.run_with("name: a\ndata-dir: /d\nlisten-client-urls: https://a:2379\nlog-level: warn\n"

@@ -25,6 +25,9 @@ int target_add_program(struct target *target, struct slice given,
 /* Sets target.env and its variables. Returns ERR_USAGE, and says why, for a mistake.
  */
 int target_set_variables(struct target *target, struct text_list given, struct buf *why) MUST_CHECK;
+/* True if one of the servers' binaries contains the name, as it must if it reads a variable that
+ * sets no flag. The log does not tell: etcd calls even ETCD_VERIFY unrecognized. */
+bool target_names_variable(const struct target *target, const char *name);
 /* Returns the path of the server's tool for this command; NULL: there is none. */
 const char *target_tool(const struct target *target, enum tool_command command, struct mem *mem);
 const char *target_etcdctl(const struct target *target, struct mem *mem);

@@ -112,6 +112,9 @@ const char *settings_value(const struct settings *s, const char *name);
 struct volume settings_volume(const struct settings *s, const char *flag);
 /* True if the server's table has a flag of this name. */
 bool settings_is_flag(const char *name);
+/* Returns the flag that a variable such as ETDC_NAME, etcd_name or SNAPSHOT_COUNT resembles; NULL:
+ * none. */
+const char *settings_intended_flag(struct mem *mem, const char *variable);
 /* True if the value has a variable or a part of a template that is not filled in. */
 bool settings_is_unresolved(const char *value);
 /* Removes what copying adds: terminal colours, no-break spaces, and the fences of Markdown. */

@@ -7,7 +7,7 @@ about: |
   term. It then votes for a member that lacks a committed write.
 members: [n1, n2, n3]
 leader: n1
-flags: {heartbeat-interval: 50, election-timeout: 250, snapshot-count: 1}
+flags: {heartbeat-interval: 50, election-timeout: 250, snapshot-count: 1, pre-vote: true}
 timeline:
   - {at: 100ms, partition: {isolate: n1}, keep: clients, for: 1s}
   - {at: 110ms, calls: {Put: {key: a, value: old}, times: 12, at-once: 12, timeout: 200ms}, via: n1}

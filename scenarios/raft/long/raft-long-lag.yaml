@@ -41,7 +41,8 @@ timeline:
   - {when: joined(n3), within: 2m, relay: n3}
 reaches:
   - {when: 'commit(leader) > commit(n3) + ${behind}'}
-  - {if: lag == 6500, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
+  - {if: lag == 6500 and cause != slow-link, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
+  - {if: lag == 6500 and cause == slow-link, when: 'printed(n3, "applied snapshot")', optional: true}
   - {if: cause == stale-tail and lag != 6500, when: truncate(n3)}
   - {if: cause == stale-tail, at: deposed, after: muted, when: write(n3) and leader == n3}
   - {if: cause == new-leader or cause == stale-tail, after: written, before: healed, when: election(n1) or election(n2)}

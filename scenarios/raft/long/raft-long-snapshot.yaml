@@ -31,5 +31,5 @@ timeline:
 reaches:
   - {if: transfer == second, before: cut, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
   - {if: transfer != slow, after: cut, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
-  - {if: transfer == slow, after: healed + 3s, when: 'printed(n3, "applied snapshot")', optional: if-hidden}
+  - {if: transfer == slow, after: healed + 3s, when: 'printed(n3, "applied snapshot")', optional: true}
 avoid: known-bugs

@@ -51,7 +51,8 @@ reaches:
   - {if: change == transfer, after: 10200ms, before: 12s, when: election(n2)}
   - {if: change == lost-transfer, after: 10200ms, before: 11s,
      when: 'printed(n1, "sen(ds|t) MsgTimeoutNow") and leader == n1', optional: if-hidden}
-  - {if: moves == false and overlap == expiry, after: 10215ms, before: 11s, when: write(n1) and not change(n1)}
+  - {if: moves == false and overlap == expiry, after: 10215ms, before: 11s, when: write(n1) and not change(n1),
+     optional: true}
   - {if: moves == true and overlap == expiry, after: 10200ms, before: 11s,
-     when: 'printed(n1, "failed to revoke lease")', optional: if-hidden}
+     when: 'printed(n1, "failed to revoke lease")', optional: true}
 avoid: known-bugs

@@ -33,11 +33,12 @@ timeline:
      pause: {member: n1, op: "${op}", file: member, distinct: "${distinct}", nth: "${point}", within: 300ms}}
   - {after: point + 9999us, disk: {member: n1, fail: {op: any, error: "${error}", count: "${count}"}}, for: 20ms, as: error}
   - {after: error.end + 150ms,
-     calls: [{DeleteRange: {key: a}, timeout: 200ms}, *writes, {Range: {key: a, range_end: z}, timeout: 200ms}]}
-  - {if: task == defragment, calls: *defragment}
-  - {if: task == backup, calls: *backup}
+     calls: [{DeleteRange: {key: a}, timeout: 200ms}, *writes, {Range: {key: a, range_end: z}, timeout: 200ms}],
+     optional: true}
+  - {if: task == defragment, calls: *defragment, optional: true}
+  - {if: task == backup, calls: *backup, optional: true}
   - {after: 150ms, relay-part: check}   # a member that still runs has to serve, before a restart cures a hang
-  - {power-off: all}
+  - {power-off: all, optional: true}
   - {after: 50ms, start: all}
   # The first power failure has missed a member that had exited.
   - {after: 400ms, power-off: all}

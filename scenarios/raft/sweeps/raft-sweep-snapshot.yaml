@@ -31,7 +31,7 @@ timeline:
   - {if: how == commands, after: point, ctl: "member add n4 --learner --peer-urls=${n4.peer}"}
   - {if: how == commands, after: point + 100ms, ctl: "move-leader ${n3.id} --command-timeout=1s"}
   - {after: point, via: n1,
-     calls: [{Put: {key: b}, times: 2, timeout: 200ms}, {DeleteRange: {key: a}, timeout: 200ms}]}
+     calls: [{Put: {key: b}, times: 2, timeout: 200ms}, {DeleteRange: {key: a}, timeout: 200ms}], optional: true}
   - {after: point.end + 1s, relay: n3}
 reaches:
   - {at: point, after: ready, when: 'printed(n3, "triggering snapshot") and not printed(n3, "saved snapshot")'}

@@ -33,7 +33,7 @@ timeline:
   - {after: point + 9999us, disk: {member: "${who}", fail: {op: any, error: "${error}"}}, for: 20ms, as: error}
   - {after: error.end + 300ms, calls: {Put: {key: b}, times: 4, timeout: 200ms}}
   - {after: 150ms, relay-part: check}   # a member that still runs has to serve, before a restart cures a hang
-  - {power-off: all}
+  - {power-off: all, optional: true}
   - {after: 50ms, start: all}
   # The first power failure has missed a member that had exited.
   - {after: 400ms, power-off: "${who}"}

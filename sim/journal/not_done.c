@@ -81,6 +81,28 @@ void journal_rename_flag(struct journal *journal, const char *flag, int line, co
     add_entry(journal, NOT_DONE_RENAMED, line, text)->flag = flag;
 }
 
+static const char *flag_remedy(const struct journal *journal, const struct flag *flag)
+{
+    const struct target *target = journal->options.target;
+    for (size_t i = target != NULL ? target->flags.count : 0; i-- > 0;) {
+        if (target->flags.items[i].name == flag->name) {
+            return i < target->from_config.count ? "pass a copy of --config-file without it"
+                                                 : "run without that --flag";
+        }
+    }
+    return text_printf(journal->mem, "remove it, or write `optional-flags: [%s]` in the scenario",
+                       flag->name);
+}
+
+struct not_done *journal_drop_flag(struct journal *journal, const struct flag *flag,
+                                   const char *why)
+{
+    const bool is_optional = scenario_flag_is_optional(journal->given, flag->name);
+    const char *text =
+        is_optional ? why : text_printf(journal->mem, "%s; %s", why, flag_remedy(journal, flag));
+    return journal_not_done_as(journal, NOT_DONE_DROPPED, flag->at.line, text, is_optional);
+}
+
 void journal_omit_keys(struct journal *journal, struct text_list keys)
 {
     struct mem *mem = journal->mem;

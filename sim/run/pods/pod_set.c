@@ -1,20 +1,31 @@
 /* The pods of a run, and the manifest that they are made from. */
 #include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
 #include "manifest/chart.h"
 #include "pods/container.h"
 #include "pods/network.h"
 
-static bool has_flags(const struct scenario *s)
+static void drop_flags(struct journal *journal, const struct flag_list *flags)
 {
-    size_t count = s->flags.count;
+    for (size_t i = 0; i < flags->count; i++) {
+        (void)journal_drop_flag(
+            journal, &flags->items[i],
+            text_printf(journal->mem,
+                        "members run without --%s, because only their pods configure them",
+                        flags->items[i].name));
+    }
+}
+
+static void drop_all_flags(struct journal *journal, const struct scenario *s)
+{
+    drop_flags(journal, &s->flags);
     for (size_t i = 0; i < s->member_count; i++) {
-        count += s->members[i].flags.count;
+        drop_flags(journal, &s->members[i].flags);
     }
     for (size_t i = 0; i < s->step_count; i++) {
-        count += s->steps[i].action.flags.count;
+        drop_flags(journal, &s->steps[i].action.flags);
     }
-    return count > 0;
 }
 
 static struct text_list arguments_of(const char *line, struct mem *mem)
@@ -175,11 +186,7 @@ void pods_make(struct timeline *t)
     t->pods->t = t;
     t->pods->chart = t->journal->options.apps.member.chart;
     t->cluster.follows_others = true;
-    if (has_flags(t->s)) {
-        journal_not_done(
-            t->journal, NOT_DONE_DROPPED, 0,
-            "members run without the scenario's `flags`; only their pods configure them");
-    }
+    drop_all_flags(t->journal, t->s);
     for (size_t i = 0; i < t->member_count; i++) {
         struct member *m = &t->members[i];
         t->pods->replicas |= m->spec->listed ? bit(i) : 0;

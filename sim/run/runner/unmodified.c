@@ -77,13 +77,11 @@ static enum not_done_kind describe_wal_segments(const struct target *server,
 static void list_flag(struct run *run, enum not_done_kind kind, const struct flag *flag,
                       struct buf *text)
 {
-    const bool is_optional = scenario_flag_is_optional(run->s, flag->name);
-    if (kind == NOT_DONE_DROPPED && !is_optional) {
-        buf_printf(text, "; remove it, or write `optional-flags: [%s]` in the scenario",
-                   flag->name);
-    }
-    journal_not_done_as(run->journal, kind, flag->at.line, buf_cstr(text), is_optional)->flag =
-        flag->name;
+    struct not_done *entry =
+        kind == NOT_DONE_DROPPED
+            ? journal_drop_flag(run->journal, flag, buf_cstr(text))
+            : journal_not_done(run->journal, kind, flag->at.line, buf_cstr(text));
+    entry->flag = flag->name;
 }
 
 /* Lists the flags that the server does not get as written. Those from `asked` on were drawn; they

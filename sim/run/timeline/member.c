@@ -98,11 +98,18 @@ void timeline_signal_member(struct timeline *t, struct member *m, enum task_sign
 
 static bool start_by_script(struct timeline *t, struct member *m, const struct action *action)
 {
-    if (action != NULL &&
-        (action->flags.count > 0 || action->peer_url != NULL || action->data != NULL)) {
+    for (size_t i = 0; action != NULL && i < action->flags.count; i++) {
+        const struct flag *flag = &action->flags.items[i];
+        (void)journal_drop_flag(t->journal, flag,
+                                text_printf(t->journal->mem,
+                                            "a `start` step does not pass --%s, because a script "
+                                            "starts its member",
+                                            flag->name));
+    }
+    if (action != NULL && (action->peer_url != NULL || action->data != NULL)) {
         (void)journal_not_done(t->journal, NOT_DONE_DROPPED, action->at.line,
                                "the settings of a `start` step are not used, because a script "
-                               "starts its member");
+                               "starts its member; remove them from the step");
     }
     return member_start(m, NULL);
 }

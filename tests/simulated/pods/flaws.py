@@ -31,6 +31,11 @@ class Gaps(Case):
         self.check(IDLE, text, "run/gap", f"--leave-out {part}", code=UNDECIDED)
         self.assertNotIn("matches nothing", self.check(IDLE, text, options=leaving_out(part)))
 
+    def test_a_flag_of_the_scenario_has_to_be_optional(self):
+        keys = IDLE + "\nflags: {snapshot-count: 77}\n"
+        self.check(keys, manifest(container(MAIN)), "write `optional-flags: [snapshot-count]`", code=UNDECIDED)
+        self.check(keys + "optional-flags: [snapshot-count]", manifest(container(MAIN)), "run without --snapshot-count")
+
     def test_a_missing_service_account_is_a_gap(self):
         text = manifest(container(MAIN), serviceAccountName="db")
         self.assert_waived_by("ServiceAccount/db", text)

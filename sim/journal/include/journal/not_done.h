@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/text_list.h"
 
+struct flag;
 struct journal;
 
 enum not_done_kind {
@@ -40,6 +41,10 @@ struct not_done *journal_not_done(struct journal *journal, enum not_done_kind ki
 /* Likewise, but if the user's input has made it optional, the caveat is no gap. */
 struct not_done *journal_not_done_as(struct journal *journal, enum not_done_kind kind, int line,
                                      const char *text, bool is_optional);
+/* Adds the entry for a flag that members do not get. `why` says so. Unless the flag is under
+ * `optional-flags`, the entry is a gap, with the remedy for the place from which the flag comes. */
+struct not_done *journal_drop_flag(struct journal *journal, const struct flag *flag,
+                                   const char *why);
 /* Adds entries for the keys and lines of --config-file that members do not get. */
 void journal_omit_keys(struct journal *journal, struct text_list keys);
 /* Returns the texts of all entries, each in a line. */

@@ -10,6 +10,7 @@
 #include "build.h"
 #include "common_options.h"
 #include "replay/input_run.h"
+#include "rules/table.h"
 #include "scenario/printed_command.h"
 
 #define REAL_RUNS 3 /* of the file on real processes, where each run has another timing */
@@ -29,10 +30,16 @@ struct result {
     size_t steps;
 };
 
+static bool is_gap(const struct result *result)
+{
+    return strcmp(result->fingerprint, rule_at(RULE_NO_GAP)->id) == 0;
+}
+
 /* Runs the scenario. If `text` is not NULL, also writes the run to it as a scenario file. */
 static struct result play(struct recording *r, const struct scenario *s, struct buf *text)
 {
     struct run_options options = input_run_options(&r->subject);
+    options.stands_alone = true;
     struct run *run = run_new(s, &options);
     run_go(run);
     struct run_summary sum = run_summary(run);
@@ -93,7 +100,7 @@ static void tell(const struct recording *r, const struct result *o, bool same)
                 verdict_name(o->verdict), *o->fingerprint != '\0' ? " " : "", o->fingerprint,
                 o->steps, (unsigned long long)o->ops,
                 same ? "the file reproduces the run" : "the file does not reproduce the run");
-        if (same && *o->fingerprint != '\0' && r->out != NULL) {
+        if (same && *o->fingerprint != '\0' && !is_gap(o) && r->out != NULL) {
             printed_command_write(
                 &(struct printed_command){.verb = "shrink",
                                           .scenario = r->out,
@@ -133,6 +140,11 @@ static int record(struct recording *r)
         cmd_say(stderr, "%d of %d runs of the file end like the recorded one\n", alike, REAL_RUNS);
     }
     bool same = alike > 0;
+    if (!same && is_gap(&was)) {
+        cmd_say(stderr, "quorate: a recording would hide the gap, so nothing was written; "
+                        "`quorate run` explains it\n");
+        return EXIT_UNDECIDED;
+    }
     was.steps = again.steps;
     was.ops = r->subject.stored ? again.ops : was.ops;
     if (r->out != NULL && user_file_write(r->out, OUTFILE_ANY, &text, cmd_messages()) != 0) {
@@ -184,6 +196,7 @@ static const struct option options[] = {
 static const struct exit_code exits[] = {
     {EXIT_PASS, "the file was written and reproduces the run, whatever its verdict"},
     {EXIT_INVALID, "an error in the command or the scenario"},
+    {EXIT_UNDECIDED, "the run has a gap that the file would not have; nothing was written"},
     {EXIT_UNMET, "the file was written, but gives a different result"},
     {0, NULL}};
 

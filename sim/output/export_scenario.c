@@ -12,6 +12,7 @@
 #include "impl.h"
 #include "rules/table.h"
 #include "scenario/needs.h"
+#include "scenario/recording.h"
 
 #define AWAIT_NS (5 * SEC_NS) /* how long a step waits for its event at most */
 #define APART_NS (20 * MS_NS) /* least time between two events that are told apart */
@@ -272,11 +273,15 @@ void output_scenario(const struct journal *journal, const char *build, bool copi
     s.from.seed = journal->options.seed;
     s.from.build = build;
     s.from.fails = worst != NULL ? worst->checker : NULL;
+    s.reach_count = scenario_keeps_demands(&s) ? s.reach_count : 0;
     if (!copies_flags && journal->options.target != NULL) {
         remove_option_flags(journal, &s, mem);
     }
-    s.on.name = platform_names[target_platform(journal->options.target)];
+    const enum platform_kind platform = target_platform(journal->options.target);
     s.needs = needs_of_recording(&s, journal->options.target, &journal->options.apps);
+    if ((s.needs.platforms & 1U << platform) != 0) { /* `on` may not contradict `needs` */
+        s.on.name = platform_names[platform];
+    }
     scenario_write(&s, fired_ns, out);
     mem_pool_free(pool);
 }

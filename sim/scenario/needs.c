@@ -1,6 +1,7 @@
 #include "scenario/needs.h"
 
 #include "base/macros.h"
+#include "scenario/recording.h"
 #include "schema.h"
 #include "write.h"
 
@@ -153,6 +154,11 @@ struct needs needs_of_recording(const struct scenario *s, const struct target *t
     const bool is_restricted = (s->needs.platforms & needs.platforms) != 0;
     needs.platforms = platforms_of_recording(target_platform(target), s->from.fails);
     needs.platforms &= is_restricted ? s->needs.platforms : needs.platforms;
+    if (scenario_keeps_demands(s)) {
+        const bool is_elsewhere = s->needs.platforms != 0 && !is_restricted;
+        needs.platforms = is_elsewhere ? s->needs.platforms : needs.platforms;
+        needs.inputs |= s->needs.inputs;
+    }
     return needs;
 }
 

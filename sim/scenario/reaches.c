@@ -1,4 +1,4 @@
-/* Reads `reaches` and `sweep`. */
+/* Reads and writes `reaches`, and reads `sweep`. */
 #include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
@@ -10,7 +10,9 @@
 
 static void read_when(struct parser *p, void *into, const struct tree *t)
 {
-    ((struct reach_spec *)into)->when = predicate_read(p, t);
+    struct reach_spec *reach = into;
+    reach->when = predicate_read(p, t);
+    reach->when_text = t->text;
 }
 
 static bool read_point(struct parser *p, const struct tree *t, const char *what, struct point *out)
@@ -138,6 +140,62 @@ void reaches_read(struct parser *p, struct expansion *e, const struct tree *t)
     for (size_t i = 0; i < p->s->reach_count; i++) {
         read_item(p, items[i].tree, &p->s->reaches[i]);
         p->s->sweep.series = hash_tree(items[i].tree, "", p->s->sweep.series);
+    }
+}
+
+static bool is_written(const int64_t *fired_ns, size_t step)
+{
+    return fired_ns == NULL || fired_ns[step] != INT64_MIN;
+}
+
+/* A written file has no `nemesis`, and may lack steps. */
+static bool is_writable(const struct reach_spec *reach, const int64_t *fired_ns)
+{
+    return reach->moment != REACH_AT_RANDOM_FAILPOINT &&
+           (reach->moment != REACH_AT_STEP || is_written(fired_ns, reach->step)) &&
+           (reach->after.kind == POINT_ABSOLUTE || is_written(fired_ns, reach->after.step)) &&
+           (reach->before.kind == POINT_ABSOLUTE || is_written(fired_ns, reach->before.step));
+}
+
+static void write_item(const struct scenario *s, const struct reach_spec *reach,
+                       const char *only_case, struct buf *out)
+{
+    struct buf keys = {.mem = out->mem};
+    if (only_case != NULL) {
+        buf_printf(&keys, ", if: case == %s", only_case);
+    }
+    if (reach->when != NULL) {
+        buf_add_str(&keys, ", when: ");
+        write_text(&keys, reach->when_text);
+    }
+    if (reach->moment == REACH_AT_STEP) {
+        buf_add_str(&keys, ", at: ");
+        scenario_step_name(s, reach->step, &keys);
+    }
+    if (reach->after.kind != POINT_ABSOLUTE || reach->after.offset_ns != 0) {
+        buf_add_str(&keys, ", after: ");
+        write_point(s, &reach->after, &keys);
+    }
+    if (reach->has_before) {
+        buf_add_str(&keys, ", before: ");
+        write_point(s, &reach->before, &keys);
+    }
+    if (reach->may_be_hidden) {
+        buf_printf(&keys, ", optional: %s", reach->may_be_missed ? "true" : "if-hidden");
+    }
+    buf_printf(out, "  - {%s}\n", buf_cstr(&keys) + strlen(", "));
+    buf_fini(&keys);
+}
+
+void write_reaches(const struct scenario *s, const int64_t *fired_ns, const char *only_case,
+                   struct buf *out)
+{
+    const size_t start = out->len;
+    for (size_t i = 0; i < s->reach_count; i++) {
+        if (is_writable(&s->reaches[i], fired_ns)) {
+            buf_add_str(out, out->len == start ? "reaches:\n" : "");
+            write_item(s, &s->reaches[i], only_case, out);
+        }
     }
 }
 

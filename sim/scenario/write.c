@@ -628,12 +628,15 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
     write_before_steps(s, out);
     write_steps(s, fired_ns, out);
     write_after_steps(s, fired_ns, out);
+    write_reaches(s, fired_ns, NULL, out);
 }
 
-void scenario_write_extended(const struct scenario *s, struct slice steps, struct buf *out)
+void scenario_write_extended(const struct scenario *s, struct slice steps, const char *plain_case,
+                             struct buf *out)
 {
     write_before_steps(s, out);
     write_after_steps(s, NULL, out);
+    write_reaches(s, NULL, plain_case, out);
     write_steps(s, NULL, out);
     buf_add_str(out, s->step_count == 0 && steps.len > 0 ? "timeline:\n" : "");
     buf_add_slice(out, steps);

@@ -25,6 +25,11 @@ void write_steps(const struct scenario *s, const int64_t *fired_ns, struct buf *
 /* relay.c: the values of `relay-part`. */
 extern const char *const relay_part_names[RELAY_GET + 1];
 
+/* reaches.c: leaves out the items about a random failpoint, or about a step that is not written.
+ * Unless `only_case` is NULL, they apply only to that value of the variable `case`. */
+void write_reaches(const struct scenario *s, const int64_t *fired_ns, const char *only_case,
+                   struct buf *out);
+
 /* needs.c */
 void write_needs(const struct needs *needs, struct buf *out);
 

@@ -87,6 +87,13 @@ static void move_interval(struct tree *during, int64_t from_ns, int64_t by_ns, s
     }
 }
 
+static void move_time(struct point *point, int64_t from_ns, int64_t by_ns)
+{
+    if (point->kind == POINT_ABSOLUTE && point->offset_ns >= from_ns) {
+        point->offset_ns += by_ns;
+    }
+}
+
 /* Returns how long the steps take if each waits for as long as it may. */
 static int64_t steps_time_ns(const struct scenario *s)
 {
@@ -122,11 +129,13 @@ static int64_t make_time(struct writer *w)
     const int64_t by_ns = MAX(0, needed_ns(w->table) - over_ns);
     for (size_t i = 0; i < s->step_count; i++) {
         struct trigger *trigger = &s->steps[i].trigger;
-        const bool has_time = trigger->kind == TRIGGER_AT || trigger->dated;
-        if (has_time && trigger->point.kind == POINT_ABSOLUTE &&
-            trigger->point.offset_ns >= calm_from_ns) {
-            trigger->point.offset_ns += by_ns;
+        if (trigger->kind == TRIGGER_AT || trigger->dated) {
+            move_time(&trigger->point, calm_from_ns, by_ns);
         }
+    }
+    for (size_t i = 0; i < s->reach_count; i++) {
+        move_time(&s->reaches[i].after, calm_from_ns, by_ns);
+        move_time(&s->reaches[i].before, calm_from_ns, by_ns);
     }
     for (size_t i = 0; i < s->expect_count && by_ns > 0; i++) {
         struct tree *during = value_of(s->expects[i], "during");
@@ -386,7 +395,7 @@ void scenario_file_write(const struct call_table *table, struct buf *out)
     w.s->checkpoint.seeds = 0;
     amend_applications(&w);
     add_steps(&w, make_time(&w));
-    scenario_write_extended(w.s, buf_slice(&w.steps), out);
+    scenario_write_extended(w.s, buf_slice(&w.steps), table->plain[PLAIN_NO_FAULTS].name, out);
     add_cases(table, out);
     scenario_free(w.s);
 }

@@ -109,6 +109,19 @@ static void note_silent_applications(struct call_table *table)
     }
 }
 
+static void note_random_events(struct call_table *table)
+{
+    for (size_t i = 0; i < table->s->reach_count; i++) {
+        const struct reach_spec *reach = &table->s->reaches[i];
+        if (reach->moment == REACH_AT_RANDOM_FAILPOINT && !reach->may_be_missed) {
+            add_gap(table, text_printf(table->mem,
+                                       "Line %d needs a random failpoint, which no case has. Give "
+                                       "that item of `reaches` `optional: true`.",
+                                       reach->at.line));
+        }
+    }
+}
+
 /* A failure of this run would repeat in each case of its calls, and hide what the case tests. */
 static void take_calls(struct call_table *table, enum plain_case plain, const struct run *run)
 {
@@ -125,6 +138,7 @@ static void take_calls(struct call_table *table, enum plain_case plain, const st
         list_first_calls(table, run_journal(run));
         note_unread_calls(table, run_journal(run));
         note_silent_applications(table);
+        note_random_events(table);
     }
 }
 

@@ -161,6 +161,32 @@ static void add_fault_cases(struct runbook_table *table, const struct run *run)
     }
 }
 
+static bool has_case(const struct runbook_table *table, enum fault_column column)
+{
+    ARRAY_EACH (c, table->cases) {
+        if (c->column == column) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_unused_faults(struct runbook_table *table)
+{
+    struct text_list unused = {0};
+    for (enum fault_column column = 0; column < FAULT_COLUMNS; column++) {
+        if (table_has_column(table, column) && !has_case(table, column)) {
+            text_list_add(&unused, fault_column_names[column], table->mem);
+        }
+    }
+    if (unused.count > 0 && table->options.are_columns_named && table->gap == NULL) {
+        table->gap = text_printf(table->mem,
+                                 "Not tested: %s. The runbook has no command to which such a fault "
+                                 "applies. Choose other --faults, or none.",
+                                 text_list_join(unused, ", ", table->mem));
+    }
+}
+
 /* True if the run has shown all commands of the runbook. */
 static bool is_whole(enum verdict verdict)
 {
@@ -221,6 +247,7 @@ struct runbook_table *table_new(struct mem *mem, const struct table_options *opt
     table->coverage = coverage_of_run(journal, mem);
     if (options->columns != 0 && is_whole(table->cases.items[0].own_verdict)) {
         add_fault_cases(table, run);
+        note_unused_faults(table);
     } else if (options->columns != 0) {
         table->gap = "No fault was injected, because the run without faults has no clear result.";
     }
@@ -256,7 +283,7 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
             write_steps(c, &steps);
         }
     }
-    scenario_write_extended(&base, buf_slice(&steps), out);
+    scenario_write_extended(&base, buf_slice(&steps), CASE_WITHOUT_FAULTS, out);
     buf_add_str(out, "vary:\n  case:\n");
     ARRAY_EACH (c, table->cases) {
         buf_printf(out, "    - %s\n", c->name);

@@ -30,6 +30,7 @@ void runbook_command_init(struct runbook_command *c, const char *build, struct m
 static bool read_faults(struct runbook_command *c)
 {
     c->cases.columns = c->faults != NULL ? 0 : ALL_COLUMNS;
+    c->cases.are_columns_named = c->faults != NULL;
     if (c->faults == NULL || strcmp(c->faults, "none") == 0) {
         return true;
     }

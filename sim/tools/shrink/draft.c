@@ -87,6 +87,7 @@ void draft_write(const struct draft *d, struct buf *out)
     struct buf once = {.mem = out->mem};
     struct scenario s = d->s;
     s.until_ns = d->control_ns > 0 ? d->control_ns : s.until_ns;
+    s.reach_count = 0; /* they are about the whole run; a result gets a witness of its own */
     s.leader_given &= target_can(d->target, HAS_ETCD_API); /* a driver cannot move the leader */
     scenario_write(&s, d->fired_ns, d->rounds > 1 ? &once : out);
     add_rounds(buf_slice(&once), d->rounds, out);

@@ -435,6 +435,7 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
     buf_init(&shrink->text, shrink->mem);
     struct run_options first = *options;
     first.needs_only_first_failure = true;
+    first.stands_alone = true;
     struct run *run = play(s, &first);
     for (int i = 1; i < SHRINK_REAL_RUNS && !target_can(options->target, HAS_VIRTUAL_TIME) &&
                     !fails_as_recorded(run, s) && !is_past_limit(sh);
@@ -443,6 +444,12 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
         run = play(s, &first);
     }
     struct run_summary sum = run_summary(run);
+    if (sum.rule == rule_at(RULE_NO_GAP)) {
+        buf_printf(why, "the run does not fail: %s %s; `quorate run` explains the gap",
+                   verdict_name(sum.verdict), sum.fingerprint);
+        run_free(run);
+        return ERR_NOT_FOUND;
+    }
     /* Of several failures of a run on an unmodified server, its file chooses one. Otherwise a new
      * failure goes before a known bug. */
     struct run_failure failure = failure_like(&sum, sum.fingerprint);

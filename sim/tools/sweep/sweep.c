@@ -4,6 +4,7 @@
 #include "journal/journal.h"
 #include "messages/exit_codes.h"
 #include "messages/user_files.h"
+#include "rules/table.h"
 #include "runner/failpoints.h"
 #include "runner/moments.h"
 
@@ -49,10 +50,19 @@ static bool is_possible(const struct sweep *w)
     return false;
 }
 
+/* The run without a crash has shown them, and a crash may prevent them. */
+static void make_events_optional(struct scenario *s)
+{
+    for (size_t i = 0; i < s->reach_count; i++) {
+        s->reaches[i].may_be_missed = s->reaches[i].may_be_hidden = true;
+    }
+}
+
 /* Sets the recording and the times. Returns an exit code. */
 static int record(struct sweep *w)
 {
-    const struct run_options options = input_run_options(&w->subject);
+    struct run_options options = input_run_options(&w->subject);
+    options.stands_alone = true;
     size_t first = find_step(w->subject.s, w->step, w->messages);
     size_t last = w->last_step != NULL ? find_step(w->subject.s, w->last_step, w->messages) : first;
     int64_t unused_ns;
@@ -63,7 +73,11 @@ static int record(struct sweep *w)
     run_go(run);
     const struct run_summary sum = run_summary(run);
     int code = verdict_exit(sum.verdict);
-    if (code != EXIT_PASS) {
+    if (sum.rule == rule_at(RULE_NO_GAP)) {
+        struct buf reason = {.mem = w->mem};
+        run_reason(run, &reason);
+        messages_error(w->messages, "without a crash, %s", buf_cstr(&reason));
+    } else if (code != EXIT_PASS) {
         messages_error(w->messages, "the run fails without a crash, with %s; see `quorate run`",
                        sum.fingerprint);
     } else if (!run_step_times(run, first, &w->from_ns, &unused_ns) ||
@@ -73,6 +87,7 @@ static int record(struct sweep *w)
     }
     w->end_ns = journal_time(run_journal(run), run_journal(run)->end_ns);
     w->files = run_journal(run)->system->data_files;
+    make_events_optional(w->subject.s);
     run_write(run, w->line.options.build, &w->recording);
     run_free(run);
     return code;

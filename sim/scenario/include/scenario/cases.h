@@ -6,7 +6,10 @@
 
 #define SCENARIO_CASES_MAX 1024 /* of one file */
 
-/* Like scenario_write, with further items at the end of the timeline. `steps` has whole lines. */
-void scenario_write_extended(const struct scenario *s, struct slice steps, struct buf *out);
+/* Like scenario_write, with further items at the end of the timeline. `steps` has whole lines.
+ * A fault of theirs may prevent an event, so `reaches` applies only where the variable `case` is
+ * `plain_case`. */
+void scenario_write_extended(const struct scenario *s, struct slice steps, const char *plain_case,
+                             struct buf *out);
 
 #endif

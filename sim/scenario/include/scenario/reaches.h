@@ -17,6 +17,7 @@ struct reach_spec {
     struct position at;
     const char *text;             /* the item in words */
     const struct predicate *when; /* NULL: the moment is enough */
+    const char *when_text;
     enum reach_moment moment;
     size_t step;
     struct point after; /* events count from then on */

@@ -28,6 +28,7 @@ struct table_options {
     struct slice known;            /* failures that do not count, see journal/known.h */
     struct text_list known_values; /* the values of --known that gave them */
     unsigned columns;              /* a set of enum fault_column */
+    bool are_columns_named;        /* by --faults, so each needs a case */
     bool crashes_all;              /* each running voter has a case, not only one */
 };
 

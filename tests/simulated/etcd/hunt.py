@@ -367,7 +367,9 @@ class Once(Case):
                              "nemesis: {failpoints: {once: 1s..1200ms, kinds: io-error}}")
         seen = set()
         for seed in range(1, 13):
-            self.quorate("record", file, ETCD, f"--seed={seed}", "-o", f"{seed}.yaml")
+            if self.attempt("record", file, ETCD, f"--seed={seed}", "-o", f"{seed}.yaml", code=0, or_code=UNDECIDED).returncode:
+                self.assertIn("no random fault took effect", self.quorate("run", file, ETCD, f"--seed={seed}", code=UNDECIDED))
+                continue
             seen.update(re.findall(r"op: \w+|no-space|full", pathlib.Path(f"{seed}.yaml").read_text()))
         self.assertLessEqual({"op: rename", "no-space"}, seen)
         self.assertGreater(len(seen), 4, seen)

@@ -47,6 +47,10 @@ size_t expand_list(struct expansion *e, const struct tree *list, bool steps,
 void reaches_read(struct parser *p, struct expansion *e, const struct tree *t);
 void sweep_read(struct parser *p, const struct expansion *e, const struct tree *t);
 
+/* unused_variables.c, long_limits.c: for a file whose cases were all read without a mistake. */
+void refuse_unused_variables(const struct parsed_file *file, struct diagnostics *m);
+void refuse_long_limits_of_file(const struct scenario *cases, struct diagnostics *m);
+
 /* pods.c */
 /* If the root has `members: replicas`, sets e->size and returns a copy with the names of the pods.
  * Otherwise returns the root. */

@@ -643,6 +643,10 @@ int scenario_parse_amended(struct slice text, const char *path, const struct ame
             *last = parse_case(p, path, i, &cases);
             last = &(*last)->next;
         }
+        if (file->root != NULL && m->count == 0) {
+            refuse_unused_variables(file, m);
+            refuse_long_limits_of_file(*out, m);
+        }
         release_file(file);
     }
     note_unused(*out, &conditions);

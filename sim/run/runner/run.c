@@ -24,6 +24,7 @@
 #include "pods/pods.h"
 #include "runner/moments.h"
 #include "scenario/date.h"
+#include "scenario/grace.h"
 #include "scenario/needs.h"
 #include "simulated/simulated.h"
 #include "systems/systems.h"
@@ -31,7 +32,6 @@
 #include "timeline/instances.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
-#define GRACE_MAX_NS      (150 * SEC_NS) /* more than the longest back-off of gRPC */
 #define EVENTS_BASE       UINT64_C(50000000)
 #define EVENTS_PER_MINUTE UINT64_C(1000000)
 #define POLLED_WARM_UP_NS MIN_NS /* how much longer than built-in ones other members may need */

@@ -13,6 +13,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import INVALID, QUORATE, UNDECIDED, UNMET, UNSAFE, BaseCase
 
 ETCD = "--on=sim:etcd"
+USES_SIZE = "optional-flags: ['${size}']\n"
 
 
 class Case(BaseCase):
@@ -84,8 +85,8 @@ class CheapestFirst(Case):
     def setUp(self):
         super().setUp()
         self.scenario("weight: 3\nuntil: 300s", "own/long.yaml")
-        self.scenario("vary: {size: [a, b]}\nuntil: 1s", "own/short.yaml")
-        self.scenario("rounds: {cases: 2, from: 3}\nvary: {size: [c, d, e, f, g]}\nuntil: 20s", "own/table.yaml")
+        self.scenario("vary: {size: [a, b]}\n" + USES_SIZE + "until: 1s", "own/short.yaml")
+        self.scenario("rounds: {cases: 2, from: 3}\nvary: {size: [c, d, e, f, g]}\n" + USES_SIZE + "until: 20s", "own/table.yaml")
         self.scenario("load: {mix: {put: 1}, rate: 1000/s}\nuntil: 20s", "own/busy.yaml")
         self.include("")
 
@@ -107,7 +108,7 @@ class CheapestFirst(Case):
         nemesis = "nemesis: {crash: {mean-every: 1s, for: 1s}}\nuntil: 5s"
         self.scenario(f"weight: 3\n{nemesis}", "own/storm.yaml")
         self.scenario("load: {hold: watch}\nuntil: 1s", "own/watcher.yaml")
-        self.scenario(f"rounds: {{cases: 2}}\nvary: {{size: [c, d, e, f, g, h, i, j, k]}}\n{nemesis}", "own/table.yaml")
+        self.scenario(f"rounds: {{cases: 2}}\nvary: {{size: [c, d, e, f, g, h, i, j, k]}}\n{USES_SIZE}{nemesis}", "own/table.yaml")
         order = self.order("--seeds=1..99", "--time=1h", "--jobs=1")
         self.assertEqual({run.split("/")[1] for run in order[:6] + order[6:23:2]}, {"1"})
         self.assertCountEqual(order[7:23:2], ["busy/2", "busy/3", *(f"storm/{seed}" for seed in range(2, 8))])

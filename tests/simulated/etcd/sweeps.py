@@ -74,8 +74,12 @@ class Case(BaseCase):
 class Tables(Case):
     PUT = "timeline: [{ctl: put a 1}]"
 
+    @staticmethod
+    def put(*names):
+        return "timeline: [{ctl: 'put a %s'}]" % "".join("${%s}" % name for name in names)
+
     def table(self):
-        return self.scenario("rounds: {cases: 2, from: 2}\nvary: {size: [a, b, c]}\n" + self.PUT, 1, "table")
+        return self.scenario("rounds: {cases: 2, from: 2}\nvary: {size: [a, b, c]}\n" + self.put("size"), 1, "table")
 
     def order(self, *words):
         runs = re.findall(r"run (\w+).yaml --seed (\d+)(?: --case (\w))?", self.quorate("campaign", "--list", *words))
@@ -93,7 +97,8 @@ class Tables(Case):
         return [(case, int(seed)) for seed, case in re.findall(r"--seed (\d+) --case (\S+)", said)]
 
     def test_the_kinds_of_a_table_alternate(self):
-        file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b, c, d], who: [x, y], point: 1..6}\n" + self.PUT, 1)
+        file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b, c, d], who: [x, y], point: 1..6}\n"
+                             + self.put("how", "who", "point"), 1)
         for first in 1, 7001:
             runs = self.cases(file, first)
             self.assertEqual(len(set(runs)), 2 * 48)
@@ -105,7 +110,7 @@ class Tables(Case):
             self.assertCountEqual(sum((self.cases(file, first, f"--shard={number}/3") for number in (1, 2, 3)), []), runs)
 
     def test_short_nights_reach_every_case_whatever_the_distance_of_their_seeds(self):
-        file = self.scenario("rounds: {cases: 2}\nvary: {point: 1..12}\n" + self.PUT, 1)
+        file = self.scenario("rounds: {cases: 2}\nvary: {point: 1..12}\n" + self.put("point"), 1)
         for distance in 1, 12, 1000:
             reached = {case for night in range(20) for case, _ in self.cases(file, 1 + night * distance)[:6]}
             self.assertEqual(len(reached), 12)
@@ -118,7 +123,7 @@ class Tables(Case):
         self.assertEqual({len(set(night)) for night in nights}, {2 * (8 + 3)})
 
     def test_a_resumed_night_continues_with_the_next_case(self):
-        file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b], point: 1..3}\n" + self.PUT, 1)
+        file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b], point: 1..3}\n" + self.put("how", "point"), 1)
         words = "campaign", file, "--seeds=5001..999999999", "--jobs=1", "--db=r.db"
         with subprocess.Popen([QUORATE, *words, "--time=1h"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as night:
             while night.poll() is None and not self.stored_runs():
@@ -149,12 +154,12 @@ class Tables(Case):
         self.assertIn("Of the 3 cases in test matrices, 2 have run", self.quorate(*words, "--brief"))
 
     def test_cases_with_the_same_step_left_out_share_one_line(self):
-        file = self.scenario("vary: {size: [a, b, c]}\ntimeline: [{ctl: put a 1}, {crash: n3}, {crash: n3}]")
+        file = self.scenario("vary: {size: [a, b, c]}\ntimeline: [{ctl: 'put a ${size}'}, {crash: n3}, {crash: n3}]")
         self.assertRegex(self.quorate("campaign", file, "--seeds=1..2", "--jobs=1", code=UNDECIDED),
                          r"NOT done as written\n  s.a, and the next 2 cases\n    6 runs: .* hit no member\n\n")
 
     def test_the_summary_has_no_row_for_each_case_that_has_not_run(self):
-        file = self.scenario("rounds: {cases: 2}\nvary: {size: 1..20}\n" + self.PUT, 1)
+        file = self.scenario("rounds: {cases: 2}\nvary: {size: 1..20}\n" + self.put("size"), 1)
         self.assertNotIn("s.20", self.quorate("campaign", file, "--jobs=1", "--time=2s"))
         self.assertIn("s.20", self.quorate("campaign", file, "--jobs=1", "--time=2s", "--verbose"))
 

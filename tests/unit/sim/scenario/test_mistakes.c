@@ -55,6 +55,49 @@ static void test_limit_as_long_as_the_interval_is_refused(void **state)
         "t.yaml:9:33: unknown key \"cannot\"; known here: must\n");
 }
 
+static void assert_accepted(const char *text)
+{
+    struct parsed p = parse(text);
+    assert_string_equal(buf_cstr(&p.mistakes), "");
+    parsed_free(&p);
+}
+
+static void test_variable_that_nothing_uses_is_refused(void **state)
+{
+    (void)state;
+#define UNUSED(name)                                                         \
+    "nothing uses \"" name "\", so its cases test the same; write \"${" name \
+    "}\" where the value "                                                   \
+    "belongs, or remove it\n"
+#define TABLE HEAD "vary: {v: {a: {x: 1, y: 1}, b: {x: 2, y: 2}}}\n"
+    assert_mistakes(HEAD "vary: {v: [1, 2]}\n", "t.yaml:5:8: " UNUSED("v"));
+    assert_mistakes(TABLE "about: ${y}\nweight: ${x}\n", "t.yaml:5:22: " UNUSED("y"));
+    assert_accepted(TABLE "expect: [{at: end, if: y == 1, voters: '${x}'}]\n");
+    assert_accepted(HEAD "vary: {v: [1, 2]}\nexpect: [{at: end, if: v != 1, voters: 3}]\n");
+}
+
+static void test_limit_that_no_case_can_exceed_is_refused(void **state)
+{
+    (void)state;
+#define TOO_LONG(limit, most)                                 \
+    "a limit of " limit " cannot fail, because at most " most \
+    " are measured; lower it, or measure "                    \
+    "for longer\n"
+#define TEN "version: 2\nscenario: t\nmembers: 3\nuntil: 10s\n"
+#define FAULT(length)                                               \
+    TEN "timeline: [{at: 1s, crash: n1, for: " length ", as: f}]\n" \
+        "expect: [{during: f, time-without-leader: 3s}]\n"
+    assert_mistakes(TEN "expect: [{at: end, time-without-leader: 500m}]\n",
+                    "t.yaml:5:41: " TOO_LONG("8h20m0s", "2m40s"));
+    assert_accepted(TEN "expect: [{at: end, time-without-leader: 20s, latency: {max: 20s}}]\n");
+    assert_mistakes(TEN "expect: [{at: end, latency: {max: 5m}}]\n",
+                    "t.yaml:5:35: " TOO_LONG("5m0s", "2m40s"));
+    assert_mistakes(TEN "timeline: [{ctl: get a, expect: {took: <= 5m}}]\n",
+                    "t.yaml:5:40: " TOO_LONG("5m0s", "10s"));
+    assert_mistakes(FAULT("2s"), "t.yaml:6:43: " TOO_LONG("3s", "2s"));
+    assert_accepted(FAULT("'${down}'") "vary: {down: [2s, 5s]}\n");
+}
+
 static void test_the_nearest_keys_of_a_long_list_come_first(void **state)
 {
     (void)state;
@@ -257,6 +300,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_all_mistakes_of_a_file_are_reported_together),
+        cmocka_unit_test(test_variable_that_nothing_uses_is_refused),
+        cmocka_unit_test(test_limit_that_no_case_can_exceed_is_refused),
         cmocka_unit_test(test_limit_as_long_as_the_interval_is_refused),
         cmocka_unit_test(test_the_nearest_keys_of_a_long_list_come_first),
         cmocka_unit_test(test_a_negated_leader_gets_a_step_as_advice),

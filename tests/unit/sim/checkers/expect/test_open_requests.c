@@ -83,14 +83,14 @@ static void test_no_request_fails_because_a_fault_was_prolonged(void **state)
 static void test_time_without_leader_that_outlasts_the_timeline_meets_no_limit(void **state)
 {
     (void)state;
-#define LEADERLESS(fault, when)                              \
+#define LEADERLESS(fault, when, limit)                       \
     THREE "timeline: [{at: 2s, " fault "}]\nuntil: 2500ms\n" \
-          "expect: [{" when ", time-without-leader: '<= 10s'}]\n"
-    assert_ends(LEADERLESS("crash: [n1, n2], for: 20s", "at: end"), VERDICT_UNDECIDED,
+          "expect: [{" when ", time-without-leader: " limit "}]\n"
+    assert_ends(LEADERLESS("crash: [n1, n2], for: 20s", "at: end", "10s"), VERDICT_UNDECIDED,
                 "an outage was still going on");
-    assert_ends(LEADERLESS("crash: [n1, n2], for: 20s", "during: 1s .. 2400ms"), VERDICT_PASS,
+    assert_ends(LEADERLESS("crash: [n1, n2], for: 20s", "during: 1s .. 2400ms", "1s"), VERDICT_PASS,
                 "verdict: pass");
-    assert_ends(LEADERLESS("crash: n1", "at: end"), VERDICT_PASS, "verdict: pass");
+    assert_ends(LEADERLESS("crash: n1", "at: end", "10s"), VERDICT_PASS, "verdict: pass");
 }
 
 static void test_time_without_holder_that_outlasts_the_timeline_meets_no_limit(void **state)

@@ -213,7 +213,12 @@ static bool is_pending(const struct timeline *t)
 static bool has_happened(const struct timeline *t, const struct predicate *p, int64_t since_ns)
 {
     size_t member = member_of(t, &p->who);
-    return member != SIZE_MAX && t->notes[member].event_ns[p->value] > since_ns;
+    if (member == SIZE_MAX) {
+        return false;
+    }
+    /* etcd does not show the snapshots that a member takes by itself, so they count nowhere. */
+    return p->value == AIM_SNAPSHOT ? t->progress[member].snapshot_ns > since_ns
+                                    : t->notes[member].event_ns[p->value] > since_ns;
 }
 
 bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns)

@@ -17,4 +17,4 @@ timeline:
   - {after: cut.end + 4s, ctl: get x, via: n1, expect: {stdout: "x\nmajority\n"}}
 until: 25s
 expect:
-  - {at: end, voters: 5, quorum: 3, ops-ok: ">= 100", keys: {x: majority, y: }}
+  - {at: end, voters: 5, quorum: 3, ops-ok: ">= 100", keys: {x: majority}}

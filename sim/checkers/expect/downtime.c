@@ -15,6 +15,12 @@ static const char *const probe_keys[SERVICE_COUNT] = {[SERVICE_WRITES] = "put",
                                                       [SERVICE_LINEARIZABLE] = "get",
                                                       [SERVICE_SERIALIZABLE] = "get-serializable"};
 
+static bool has_stopped(const struct journal *journal, size_t group, int64_t time_ns)
+{
+    const int64_t until_ns = group < journal->s->load_count ? journal->s->loads[group].until_ns : 0;
+    return until_ns > 0 && journal->zero_ns + until_ns <= time_ns;
+}
+
 /* `service` is SERVICE_COUNT for all requests of the group. */
 static struct downtime_result result_of(struct journal *journal, const struct downtime *d,
                                         enum service service, size_t group)
@@ -29,6 +35,12 @@ static struct downtime_result result_of(struct journal *journal, const struct do
         buf_add_str(&advice, "add a step that sends one then");
     } else if (group == GROUP_CLUSTER && service != SERVICE_COUNT) {
         buf_printf(&advice, "add `probe: {%s: 100ms}`", probe_keys[service]);
+    } else if (has_stopped(journal, group, d->from_ns)) {
+        buf_printf(&advice,
+                   "%s had stopped at %ss; remove its `for` or `until`, or leave that time out "
+                   "with `during`",
+                   scenario_group_name(journal->s, group),
+                   failure_time(journal, journal->zero_ns + journal->s->loads[group].until_ns));
     } else {
         buf_printf(&advice,
                    "let %s send all the time and more often, or leave that time out with `during`",

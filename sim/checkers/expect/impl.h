@@ -104,7 +104,12 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
 /* relays.c: adds each relay that has tested nothing to the steps that were not done. */
 void note_untested_relays(const struct facts *facts);
 
+/* absent_keys.c */
+void check_absent_keys(struct journal *journal);
+
 /* steps.c */
+/* Returns the last call of the step's command; NULL: it has made none. */
+const struct call *step_last_call(const struct journal *journal, const struct step_record *st);
 /* Returns by how much a client may overstate the duration of its request. */
 int64_t client_slack_ns(const struct journal *journal);
 

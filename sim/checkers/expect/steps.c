@@ -20,8 +20,7 @@ static const char *on_one_line(struct journal *journal, const char *text)
     return buf_cstr(&line);
 }
 
-/* Returns the last call of the step's command; NULL: it has made none. */
-static const struct call *last_call(const struct journal *journal, const struct step_record *st)
+const struct call *step_last_call(const struct journal *journal, const struct step_record *st)
 {
     for (size_t i = journal->calls.calls.count; i-- > 0 && st->client != NULL;) {
         if (journal->calls.calls.items[i].route->client == st->client) {
@@ -34,7 +33,7 @@ static const struct call *last_call(const struct journal *journal, const struct 
 static struct failure_origin origin_of_step(const struct journal *journal,
                                             const struct step_record *st)
 {
-    const struct call *call = last_call(journal, st);
+    const struct call *call = step_last_call(journal, st);
     struct failure_origin origin = {.from_ns = st->fired_ns, .members = st->victims};
     if (st->fired_ns == NEVER_NS) {
         origin.from_ns = st->watched_ns;
@@ -67,7 +66,7 @@ static const char *why_of_step(struct journal *journal, const struct step_record
     if (st->client == NULL) {
         return failure_why_impaired(journal, at_ns);
     }
-    if (last_call(journal, st) == NULL) {
+    if (step_last_call(journal, st) == NULL) {
         return "The command sent no request.";
     }
     return failure_why_unserved(journal, st->client->name, &journal->ops.items[st->op], at_ns);
@@ -277,7 +276,7 @@ static bool lacks_expected_request(const struct journal *journal, size_t index)
     return step->action.kind == ACTION_CTL && step_expects_failure(step) &&
            !step_may_test_its_line(step) && scenario_tool_command(ctl) == TOOL_NONE &&
            !ctl_action_is(ctl, "snapshot", "status") &&
-           last_call(journal, &journal->steps[index]) == NULL;
+           step_last_call(journal, &journal->steps[index]) == NULL;
 }
 
 /* Checks the expectations of a step. To be called when the step's command, process or condition has

@@ -1,6 +1,10 @@
 /* Finds expectations and steps that a run has not put to the test. */
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "journal/call_parts.h"
+#include "journal/endpoints.h"
+#include "scenario/command.h"
 #include "scenario/optional_step.h"
 
 static void fail_unchecked(struct journal *journal, struct position at, const char *text,
@@ -46,6 +50,54 @@ static void check_command(struct journal *journal, const struct step *step,
                           "the command finished within `took`, but only because it failed; if that "
                           "is right, expect its `error` or `exit` too");
         }
+    }
+}
+
+/* Returns why the command has failed before its own request, where no fault explains that; NULL: it
+ * has not. */
+static const char *why_request_unsent(struct journal *journal, const struct step *step,
+                                      const struct step_record *st)
+{
+    const struct ctl_action *ctl = &step->action.ctl;
+    const struct call *call = step_last_call(journal, st);
+    if (call == NULL) {
+        const bool names_exit_code = step->expect.exit.op == COMPARE_EQ;
+        const bool is_offline =
+            scenario_tool_command(ctl) != TOOL_NONE || ctl_action_is(ctl, "snapshot", "status");
+        return names_exit_code || is_offline ? NULL : "its arguments are invalid";
+    }
+    for (const struct call *own = journal->calls.calls.items + st->client->calls_before;
+         own <= call; own++) {
+        if (own->route->client == st->client && own->method == METHOD_AUTHENTICATE &&
+            call_has_error(own, ERR_ETCD_AUTH_FAILED, journal->mem)) {
+            return "its authentication failed";
+        }
+    }
+    const bool names_endpoint = ctl->via.count > 0 || *ctl_action_value(ctl, "endpoints") != '\0';
+    const bool is_unsent = endpoints_unsent_call(journal, st->client->name,
+                                                 journal->ops.items[st->op].call_ns, INT64_MAX);
+    return names_endpoint && is_unsent && journal_first_fault_ns(journal) > call->end_ns
+               ? "it could not reach its endpoint"
+               : NULL;
+}
+
+/* A step that accepts any error is about its request. */
+static void check_unnamed_error(struct journal *journal, const struct step *step,
+                                const struct step_record *st)
+{
+    if (!step_expects_failure(step) || step->expect.errors.count > 0 || !st->checked || !st->met ||
+        st->client == NULL || st->exit_code == 0 || step->action.ctl.script != NULL) {
+        return;
+    }
+    const char *why = why_request_unsent(journal, step, st);
+    if (why != NULL) {
+        fail_unchecked(
+            journal, step->at,
+            text_printf(journal->mem, "the command failed before its request, because %s", why),
+            text_printf(journal->mem,
+                        "correct the command, or name the error with `expect: {error: TEXT}`; it "
+                        "was: %s",
+                        journal->ops.items[st->op].result));
     }
 }
 
@@ -141,6 +193,43 @@ static void check_skipped(struct journal *journal)
     }
 }
 
+static bool has_sent(const struct journal *journal, size_t group)
+{
+    ARRAY_EACH (op, journal->ops) {
+        if (op->key != NULL && !op->settling &&
+            (op->load ? op->group : journal->s->load_count + op->service) == group) {
+            return true;
+        }
+    }
+    ARRAY_EACH (call, journal->calls.calls) {
+        const struct call_client *client = call->route->client;
+        if ((client->source == SOURCE_LOAD || client->source == SOURCE_PROBE) &&
+            client->group == group) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Random faults and a command that ends the timeline may leave a client no time in some runs. */
+static void check_silent_clients(struct journal *journal)
+{
+    const struct scenario *s = journal->s;
+    const int64_t probe_ns[] = {s->probe.put_ns, s->probe.get_ns, s->probe.serializable_ns};
+    if (faults_are_drawn(journal) || s->swarm || journal->options.apps.beside != NULL) {
+        return;
+    }
+    for (size_t i = 0; i < s->load_count + COUNT(probe_ns); i++) {
+        const bool is_load = i < s->load_count;
+        if ((is_load || probe_ns[i - s->load_count] > 0) && !has_sent(journal, i)) {
+            fail_unchecked(
+                journal, is_load ? s->loads[i].at : s->probe.at,
+                text_printf(journal->mem, "%s has sent no request", scenario_group_name(s, i)),
+                "let it begin earlier or send more often, or raise `until`");
+        }
+    }
+}
+
 void check_untested(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -161,6 +250,7 @@ void check_untested(const struct facts *facts)
         }
         if (step->action.kind == ACTION_CTL && step->expect.present) {
             check_command(journal, step, &journal->steps[i]);
+            check_unnamed_error(journal, step, &journal->steps[i]);
             check_last_firing(journal, step, &journal->steps[i]);
         }
     }
@@ -171,6 +261,11 @@ void check_untested(const struct facts *facts)
         if (is_empty(&s->ends[i])) {
             fail_untested(journal, s->ends[i].at, "nothing is expected here");
         }
+    }
+    /* `shrink` may have removed the writes and requests of a recorded run. */
+    if (!journal->cut_short && !s->from.given && journal->failures.count == 0) {
+        check_absent_keys(journal);
+        check_silent_clients(journal);
     }
     if (s->unused_expectation.line != 0) {
         fail_untested(journal, s->unused_expectation, "its `if` is true in no case of `vary`");

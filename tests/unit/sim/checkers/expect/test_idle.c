@@ -39,7 +39,8 @@ static void test_run_whose_commands_all_fail_unexpectedly_is_undecided(void **st
     (void)state;
     expect(HEAD "timeline: [{at: 1s, ctl: member promote 1}, {at: 2s, ctl: compaction 9}]\n",
            VERDICT_UNDECIDED, "run/idle");
-    expect(HEAD "timeline: [{at: 1s, ctl: put, expect: {exit: \">= 1\"}}]\n", VERDICT_PASS, "");
+    expect(HEAD "timeline: [{at: 1s, ctl: put, expect: {error: needs 1 argument}}]\n", VERDICT_PASS,
+           "");
 }
 
 static void test_recurring_step_after_the_end_of_the_run_is_undecided(void **state)

@@ -15,9 +15,7 @@ static void test_expectations_for_the_end(void **state)
     BROKEN(RULE_EXPECT_KEY);
     play_plain(PROBED "expect: [{at: end, elections: '>= 1'}]\n", "expect/elections/");
     BROKEN(RULE_EXPECT_FIGURE);
-    play_plain(PROBED
-               "expect: [{at: end, voters: 1, oracle-may: '<= 50%', keys: {a: }, elections: 0}]\n",
-               "");
+    play_plain(PROBED "expect: [{at: end, voters: 1, oracle-may: '<= 50%', elections: 0}]\n", "");
 }
 
 static void test_an_interval_needs_its_ends_and_three_requests(void **state)

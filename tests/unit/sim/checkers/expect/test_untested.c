@@ -170,6 +170,65 @@ static void test_empty_expectation_and_interval_after_the_end_are_named(void **s
                 VERDICT_UNDECIDED, "none of 1 requests was acknowledged");
 }
 
+static void test_any_error_is_not_met_by_a_command_that_fails_before_its_request(void **state)
+{
+    (void)state;
+#define LOGIN                                                                                 \
+    THREE                                                                                     \
+    "timeline:\n  - {at: 0s, ctl: 'user add root:a'}\n  - {ctl: user grant-role root root}\n" \
+    "  - {ctl: 'user add u:b'}\n  - {ctl: auth enable}\n"
+    assert_ends(LOGIN "  - {ctl: 'put k 1 --user u:c', expect: error}\n", VERDICT_UNDECIDED,
+                "because its authentication failed");
+    assert_no_caveat(LOGIN "  - {ctl: 'put k 1 --user u:c', expect: {error: invalid user ID}}\n");
+    assert_no_caveat(LOGIN "  - {ctl: 'put k 1 --user u:b', expect: error}\n");
+    assert_ends(CALM "  - {at: 0s, ctl: put --no-such-flag, expect: {exit: '!= 0'}}\n",
+                VERDICT_UNDECIDED, "because its arguments are invalid");
+#define PUT THREE "timeline:\n  - {at: 0s, ctl: put a 1}\n"
+    assert_ends(PUT "  - {ctl: 'put a 2 --endpoints 127.0.0.1:1', expect: error}\n",
+                VERDICT_UNDECIDED, "because it could not reach its endpoint");
+    assert_no_caveat(PUT "  - {crash: n3}\n  - {ctl: put a 2, via: n3, expect: error}\n");
+}
+
+static void test_absent_key_needs_a_request_that_tried_to_write_it(void **state)
+{
+    (void)state;
+#define DELETED THREE "timeline:\n  - {at: 0s, ctl: put /a/x 1}\n  - {ctl: del /a/x}\n"
+    assert_ends(DELETED "expect: [{at: end, keys: {/b/x: }}]\n", VERDICT_UNDECIDED,
+                "no request has tried to write /b/x");
+    assert_ends(DELETED "  - {ctl: get /b/ --prefix, expect: empty}\n", VERDICT_UNDECIDED,
+                "a key in the range from /b/");
+    assert_ends(DELETED "  - {ctl: get /b/ --prefix -w fields, "
+                        "expect: {contains: '\"Count\" : 0'}}\n",
+                VERDICT_UNDECIDED, "a key in the range from /b/");
+    assert_no_caveat(DELETED "  - {ctl: get /a/ --prefix, expect: empty}\n"
+                             "  - {ctl: get /b/x, expect: ok}\n"
+                             "expect: [{at: end, keys: {/a/x: }}]\n");
+}
+
+static void test_load_that_sends_no_request_is_named(void **state)
+{
+    (void)state;
+#define LATE(from) THREE "load: {name: late, from: " from "}\ntimeline: [{at: 1s, ctl: put a 1}]\n"
+    assert_ends(LATE("9s"), VERDICT_UNDECIDED, "late has sent no request");
+    assert_no_caveat(LATE("500ms"));
+}
+
+static void test_share_names_the_load_that_had_stopped(void **state)
+{
+    (void)state;
+    assert_ends(THREE "load: {name: api, rate: 20/s open, for: 1s}\nuntil: 7s\n"
+                      "timeline: [{at: 2s, crash: n1}]\nexpect: [{at: end, served: '>= 99%'}]\n",
+                VERDICT_UNDECIDED, "api had stopped at 1.000s");
+}
+
+static void test_snapshot_that_a_member_takes_itself_is_no_event(void **state)
+{
+    (void)state;
+    assert_gap(THREE "flags: {snapshot-count: 5}\nprobe: {put: 50ms}\nuntil: 2s\n"
+                     "reaches: ['snapshot(n3)']\n",
+               "snapshot(n3)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -183,6 +242,11 @@ int main(void)
         cmocka_unit_test(test_step_that_never_fires_or_finishes_is_named),
         cmocka_unit_test(test_condition_that_is_true_in_no_case_is_named),
         cmocka_unit_test(test_empty_expectation_and_interval_after_the_end_are_named),
+        cmocka_unit_test(test_any_error_is_not_met_by_a_command_that_fails_before_its_request),
+        cmocka_unit_test(test_absent_key_needs_a_request_that_tried_to_write_it),
+        cmocka_unit_test(test_load_that_sends_no_request_is_named),
+        cmocka_unit_test(test_share_names_the_load_that_had_stopped),
+        cmocka_unit_test(test_snapshot_that_a_member_takes_itself_is_no_event),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

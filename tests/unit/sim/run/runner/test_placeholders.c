@@ -40,9 +40,10 @@ static void test_input_calls_and_keys_get_the_values_of_members_and_cases(void *
 static void test_clients_leave_out_a_learner_that_a_step_has_added(void **state)
 {
     (void)state;
-    assert_passes(ADD_LEARNER
-                  "  - {at: 3s, repeat: {times: 12, steps: [{ctl: put a 1, expect: ok}]}}\n"
-                  "expect: [{at: end, served: 100%, keys: {a: 1, b: , c: , d: , e: }}]\n");
+    assert_passes(
+        ADD_LEARNER
+        "  - {at: 3s, repeat: {times: 12, steps: [{ctl: 'put ${round} x', expect: ok}]}}\n"
+        "expect: [{at: end, served: 100%, keys: {1: x, 2: x, 3: x, 4: x, 5: x}}]\n");
 }
 
 static void test_clients_use_a_learner_that_a_step_promotes(void **state)

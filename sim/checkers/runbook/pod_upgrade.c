@@ -128,6 +128,35 @@ static bool check_members(struct journal *journal, const struct difference *diff
     return lost == 0;
 }
 
+/* A start script may choose these anew for each pod, whatever the release says. */
+static bool may_differ_by_start(const char *setting)
+{
+    return slice_starts_with(slice_str(setting), "initial-cluster") ||
+           text_ends_with(setting, "-urls");
+}
+
+/* Reports the settings that took effect only because the test has restarted the pods. */
+static void check_settings(struct journal *journal, const struct difference *difference)
+{
+    const struct pod_upgrade *upgrade = &journal->pods->upgrade;
+    if (upgrade->changes_template || upgrade->awaits_operator) {
+        return;
+    }
+    ARRAY_EACH (change, difference->changes) {
+        if (change->topic == TOPIC_SETTINGS && change->side_effect == SIDE_NONE &&
+            (change->members & upgrade->restarted) != 0 && !may_differ_by_start(change->name)) {
+            journal_add_caveat(
+                journal, CAVEAT_IGNORED_SETTING,
+                text_printf(journal->mem,
+                            "the upgrade changes %s but replaces no pod, so etcd keeps the old "
+                            "value; annotate the pod template with a checksum of the ConfigMap or "
+                            "Secret",
+                            change->name),
+                1);
+        }
+    }
+}
+
 /* Returns why the keys or the members could not be compared; NULL: they could. */
 static const char *find_gap(const struct difference *difference)
 {
@@ -161,6 +190,7 @@ void check_pod_upgrade(const struct facts *facts)
         return;
     }
     const struct difference difference = difference_of(journal, &states->before, &states->after);
+    check_settings(journal, &difference);
     const bool has_kept_keys = check_keys(journal, &difference);
     if (!check_members(journal, &difference) || !has_kept_keys || journal->failures.count > 0) {
         return;

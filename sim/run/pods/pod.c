@@ -84,6 +84,19 @@ static bool on_etcd_starts(struct member *m, const struct member_launch *launch,
     return true;
 }
 
+static void on_etcd_signaled(struct member *m, enum task_signal signal, void *data)
+{
+    struct pod *pod = data;
+    if (pod->awaits_sigterm && signal == SIGNAL_KILL && m->view->running && !m->view->stopping &&
+        pod->t->journal->phase != RUN_OVER) {
+        journal_add_caveat(pod->t->journal, CAVEAT_NO_SIGTERM,
+                           "etcd was killed without having got its pod's SIGTERM; start it with "
+                           "`exec` and without a pipe, or pass the signal on and wait for etcd",
+                           1);
+    }
+    pod->awaits_sigterm = false;
+}
+
 static void on_etcd_served(struct member *m, void *data)
 {
     (void)m;
@@ -102,6 +115,7 @@ static const char *without_header(const char *line)
 static void on_etcd_ended(struct member *m, void *data)
 {
     struct pod *pod = data;
+    pod->awaits_sigterm = false;
     note_future(pod);
     if (!m->view->stopping && m->node->state == TASK_EXITED) {
         pod->etcd_exit = without_header(logged_last(pod->t->mem, m->view, 1));
@@ -146,6 +160,7 @@ static void start_container(struct pod *pod)
     container_prepare(pod, container);
     timeline_expect_exec(pod->t, pod->m,
                          (struct exec_hooks){.may_start = on_etcd_starts,
+                                             .signaled = on_etcd_signaled,
                                              .served = on_etcd_served,
                                              .ended = on_etcd_ended,
                                              .data = pod},
@@ -312,6 +327,9 @@ static void send_sigterm(struct pod *pod)
     if (pod->t->pods->chart != NULL) {
         engine_set(pod->t->engine, &pod->due, MAX(pod->due.at_ns, earliest_ns));
     }
+    const struct member_view *etcd = pod->m->view;
+    pod->awaits_sigterm = etcd->running && !etcd->stopping && !etcd->paused &&
+                          pod->due.at_ns > journal_now(pod->t->journal);
     pod->t->changed = true;
     pod_command_signal(&pod->container, SIGNAL_STOP_MAIN);
 }
@@ -407,6 +425,7 @@ void pod_delete(struct pod *pod, enum pod_event_kind reason)
 
 void pod_halt(struct pod *pod)
 {
+    pod->awaits_sigterm = false;
     pod_command_signal(&pod->container, SIGNAL_KILL);
     pod->is_requested = false;
     if (pod->state == POD_WAITS) {
@@ -416,6 +435,7 @@ void pod_halt(struct pod *pod)
 
 void pod_signal(struct pod *pod, enum task_signal signal)
 {
+    pod->awaits_sigterm &= signal == SIGNAL_RESUME;
     pod_command_signal(&pod->container, signal);
     pod_command_signal(&pod->post_start.command, signal);
     pod_command_signal(&pod->pre_stop.command, signal);

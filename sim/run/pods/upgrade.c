@@ -108,6 +108,7 @@ void upgrade_begin(struct timeline *t, size_t step)
         .is_applied = true,
         .began_ns = journal_now(t->journal),
         .finished_ns = NEVER_NS,
+        .awaits_operator = !pods_are_rolled_by_controller(pods),
         .changes_template = pods->manifest->template_hash != before->template_hash,
         .changes_objects = pods->manifest->objects_hash != before->objects_hash};
     for (size_t i = 0; i < t->member_count; i++) {

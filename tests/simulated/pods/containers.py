@@ -13,7 +13,7 @@ import unittest.mock
 from chart_case import CLAIM, DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, Case, container, hook, manifest, mount
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import ABORTED, STALLED, UNDECIDED, UNSAFE
+from support.case import ABORTED, STALLED, UNDECIDED, UNMET, UNSAFE
 
 
 class Mounts(Case):
@@ -100,8 +100,12 @@ class Processes(Case):
     def test_sigterm_reaches_only_a_process_1_with_a_handler(self):
         killed = "killed at the end of the grace period"
         main = container(f"{ETCD}; true", lifecycle=hook("echo from $HOSTNAME >/proc/1/fd/1"))
-        self.check(DELETION, manifest(main, terminationGracePeriodSeconds=2), killed, "from etcd-0")
+        self.check(DELETION, manifest(main, terminationGracePeriodSeconds=2), killed, "from etcd-0",
+                   "flaw/no-sigterm", code=UNMET)
         main = container(f"trap exit TERM; {ETCD} & wait")
+        self.assertNotIn(killed, self.check(DELETION, manifest(main, terminationGracePeriodSeconds=2),
+                                            "flaw/no-sigterm", code=UNMET))
+        main = container(f"trap 'kill $!; wait; exit' TERM; {ETCD} & wait")
         self.assertNotIn(killed, self.check(DELETION, manifest(main, terminationGracePeriodSeconds=2)))
 
     def test_a_hook_that_looks_for_etcd_is_undecided(self):

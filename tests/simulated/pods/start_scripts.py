@@ -72,6 +72,10 @@ class Stops(Case):
         for address in "localhost", "0.0.0.0":
             self.assertIn(f'to n1: DeleteRange key="{address}"', said)
 
+    def test_an_etcd_in_a_pipe_gets_no_sigterm(self):
+        said = self.run_pods(RESTART, f"{ETCD} 2>&1 | tee log", "--grace", "1s", code=UNMET)
+        self.assertIn("flaw/no-sigterm", said)
+
     def test_a_pod_is_killed_after_its_grace_period(self):
         said = self.run_pods(RESTART, f"exec {ETCD}", "--pre-stop", "sleep 100", "--grace", "1s")
         self.assertRegex(said, r"1\.500 n1 its pod is killed at the end of the grace period")

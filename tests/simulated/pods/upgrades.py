@@ -177,6 +177,14 @@ class OnePod(Case):
         self.upgrade(manifest(pod, {"flags": ""}), manifest(pod, {"flags": "--no-such-flag"}), "crash-loop",
                      "it replaces no pod, and no rollout was tested; the test has then restarted etcd-0", code=STALLED)
 
+    def test_a_setting_that_no_rollout_loads_is_a_flaw_unless_an_operator_deletes_the_pods(self):
+        pod = container(f"exec {ETCD} --snapshot-count=$(cat /files/count)", FILES)
+        old, new = ({"count": count} for count in ("700", "800"))
+        self.upgrade(manifest(pod, old), manifest(pod, new), "flaw/ignored-setting",
+                     "changes snapshot-count but replaces no pod", code=UNMET)
+        on_delete = {"updateStrategy": {"type": "OnDelete"}}
+        self.upgrade(manifest(pod, old, stateful_set=on_delete), manifest(pod, new, stateful_set=on_delete))
+
     def test_an_old_pod_keeps_the_files_of_a_config_map_that_is_renamed(self):
         pod = container(f"exec {ETCD}", FILES, lifecycle=hook("echo hook sees $(cat /files/a) >/proc/1/fd/1"))
         on_delete = {"updateStrategy": {"type": "OnDelete"}}

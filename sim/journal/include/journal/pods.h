@@ -57,6 +57,7 @@ struct pod_upgrade {
     int64_t finished_ns;   /* NEVER_NS: the timeline has ended before */
     bool changes_template; /* of the pods */
     bool changes_objects;  /* any that the pods use, also the StatefulSet */
+    bool awaits_operator;  /* with OnDelete or a partition, an operator deletes the pods */
     uint64_t replaced;     /* by a new pod, until it finished */
     uint64_t restarted;    /* the pods that the rollout has left, and that the step deletes */
     uint64_t outdated;     /* they have the former template when it has finished */

@@ -63,7 +63,8 @@ void stopping_signal(int signal)
     is_deferring = signal == STOP_MAIN_SIGNAL;
     for (struct process *process = processes; process < processes_end; process++) {
         if (is_deferring) {
-            process->stop_is_deferred = true;
+            /* The etcd of a start script gets no signal when that script exits. */
+            process->stop_is_deferred = !process->is_stand_in || is_main(process);
         } else if (process->stop_is_deferred || !only_deferred) {
             tell(process, signal);
         }

@@ -69,6 +69,7 @@ struct pod {
     bool is_requested;   /* it is absent, and waits for the controller */
     size_t stage;        /* how many of its init containers have succeeded */
     bool is_terminating; /* the grace period of its container runs */
+    bool awaits_sigterm; /* its container has got that signal, but its running etcd has not */
     struct pod_command container;
     struct pod_handler post_start;
     struct pod_handler pre_stop;

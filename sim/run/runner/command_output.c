@@ -3,11 +3,14 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/journal.h"
+#include "journal/rule_results.h"
 #include "run.h"
+#include "runner/junit_reader.h"
 #include "scenario/report_files.h"
 #include "simulated/inspection.h"
 #include "timeline/instances.h"
 
+#define POOL_BYTES_MAX   (UINT64_C(4) << 30)
 #define UNFINISHED_BYTES 200
 #define BYTE_ORDER_MARK  "\xEF\xBB\xBF"
 
@@ -119,12 +122,43 @@ static int take_piece(void *data, const char *name, uint64_t offset, struct slic
     return 0;
 }
 
+/* A file that cannot be read may have cases that ran. */
+static bool are_all_cases_skipped(const struct run *run)
+{
+    struct mem_pool *pool = mem_pool_new(POOL_BYTES_MAX, -1);
+    struct junit_cases cases = {.mem = mem_pool_mem(pool)};
+    struct buf why = {.mem = cases.mem};
+    bool are_skipped = true;
+    ARRAY_EACH (file, run->command.junit) {
+        are_skipped = are_skipped && !file->is_too_large &&
+                      junit_read(buf_slice(&file->text), &cases, &why) == 0;
+    }
+    ARRAY_EACH (c, cases.list) {
+        are_skipped &= c->outcome == CASE_SKIPPED;
+    }
+    are_skipped &= cases.list.count > 0;
+    mem_pool_free(pool);
+    return are_skipped;
+}
+
+static void check_cases(struct run *run)
+{
+    if (run->command.junit.count > 0 && run->journal->failures.count == 0 &&
+        are_all_cases_skipped(run)) {
+        rule_broken(run->journal, RULE_EXPECT_TESTED,
+                    (struct breach){.text = "the command has skipped all of its test cases",
+                                    .why = "give it what they need; it gets ETCDCTL_ENDPOINTS, and "
+                                           "other variables only with `env`"});
+    }
+}
+
 void command_output_keep_junit(struct run *run)
 {
     const struct app_process *process = run->timeline->application;
     struct search search = {.run = run};
     if (process != NULL && !run->s->runbook && journal_can(run->journal, HAS_VIRTUAL_TIME)) {
         (void)simulated_read_tree(process->task->machine, "/", take_piece, &search);
+        check_cases(run);
     }
 }
 

@@ -5,8 +5,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "impl.h"
-#include "junit_reader.h"
 #include "runner/command_output.h"
+#include "runner/junit_reader.h"
 
 #define POOL_BYTES_MAX   (UINT64_C(4) << 30)
 #define ANSWER_BYTES_MAX ((size_t)16 << 20) /* beyond it, failures lack their texts */

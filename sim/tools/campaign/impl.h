@@ -22,7 +22,7 @@
  *   known.c      which entries of --known are valid, and which were used
  *   stalls.c     known stalls of etcd that are only warnings, and the expectations beside them
  *   probes.c     how often rare branches were reached
- *   command_cases.c     the test cases in the command's JUnit files, which junit_reader.c reads
+ *   command_cases.c     the test cases in the command's JUnit files
  *   stopped_commands.c  the last lines of commands that are slow or were stopped
  *   goals.c      what applications have to reach in some run
  *   functions.c  which functions of etcd never ran

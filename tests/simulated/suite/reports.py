@@ -147,6 +147,14 @@ class OwnCases(Case):
                          {name: message for name, (_, message) in forms.items()})
         self.assertRegex(self.read("quorate-results/junit.xml"), "x\u00fc+\n\\[...\\]\n\u00fc+y\n")
 
+    def test_a_command_that_skips_all_its_cases_has_tested_nothing(self):
+        self.write("skipped", MAVEN.format("A", "<skipped/>"))
+        self.write("passed", MAVEN.format("B", ""))
+        self.command("cp skipped a.xml")
+        self.assertIn("has skipped all of its test cases", self.quorate("test", code=UNDECIDED))
+        self.command("cp skipped a.xml; cp passed b.xml")
+        self.suite()
+
     def test_the_exit_code_and_known_decide_and_not_the_cases(self):
         self.write("bad", MAVEN.format("A", '<failure message="odd"/>'))
         self.command("cp bad out.xml")

@@ -1,5 +1,5 @@
-/* What the command after `--` has printed, and the JUnit files that it has written. Looking at them
- * changes nothing in the run. */
+/* What the command after `--` has printed, and the JUnit files that it has written. A run is
+ * undecided if those files have only skipped cases; otherwise they change nothing in it. */
 #ifndef RUNNER_COMMAND_OUTPUT_H
 #define RUNNER_COMMAND_OUTPUT_H
 

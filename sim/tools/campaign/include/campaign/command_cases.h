@@ -1,5 +1,5 @@
 /* The test cases in the JUnit files that the command of a campaign writes. Each appears once, with
- * the sums of all runs. They never change a verdict: the command's exit code decides. */
+ * the sums of all runs. A failed one never changes a verdict: the command's exit code decides. */
 #ifndef CAMPAIGN_COMMAND_CASES_H
 #define CAMPAIGN_COMMAND_CASES_H
 

@@ -1,4 +1,4 @@
-#include "junit_reader.h"
+#include "runner/junit_reader.h"
 
 #include <expat.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Reads the test cases of a JUnit file, as pytest, Go's tools, Jest and Maven write it. The file is
  * not trusted. */
-#ifndef CAMPAIGN_JUNIT_READER_H
-#define CAMPAIGN_JUNIT_READER_H
+#ifndef RUNNER_JUNIT_READER_H
+#define RUNNER_JUNIT_READER_H
 
 #include "base/array.h"
 #include "base/err.h"

@@ -36,11 +36,10 @@ static struct downtime_result result_of(struct journal *journal, const struct do
     } else if (group == GROUP_CLUSTER && service != SERVICE_COUNT) {
         buf_printf(&advice, "add `probe: {%s: 100ms}`", probe_keys[service]);
     } else if (has_stopped(journal, group, d->from_ns)) {
-        buf_printf(&advice,
-                   "%s had stopped at %ss; remove its `for` or `until`, or leave that time out "
-                   "with `during`",
-                   scenario_group_name(journal->s, group),
+        buf_printf(&got, "; %s had stopped at %ss", scenario_group_name(journal->s, group),
                    failure_time(journal, journal->zero_ns + journal->s->loads[group].until_ns));
+        buf_add_str(&advice,
+                    "remove the group's `for` or `until`, or leave that time out with `during`");
     } else {
         buf_printf(&advice,
                    "let %s send all the time and more often, or leave that time out with `during`",

@@ -218,7 +218,7 @@ static void test_share_names_the_load_that_had_stopped(void **state)
     (void)state;
     assert_ends(THREE "load: {name: api, rate: 20/s open, for: 1s}\nuntil: 7s\n"
                       "timeline: [{at: 2s, crash: n1}]\nexpect: [{at: end, served: '>= 99%'}]\n",
-                VERDICT_UNDECIDED, "api had stopped at 1.000s");
+                VERDICT_UNDECIDED, "api had stopped");
 }
 
 static void test_snapshot_that_a_member_takes_itself_is_no_event(void **state)

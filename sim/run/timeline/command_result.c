@@ -198,7 +198,8 @@ static void note_unsent(struct timeline *t, const struct step_state *st, const c
 {
     const struct step *step = &t->s->steps[st->index];
     const struct op *op = &t->journal->ops.items[st->record->op];
-    if (step->drawn || step->is_asked || step->expect.present) {
+    const bool has_unseen_calls = tool_of_step(t, st->index) == TOOL_DOWNGRADE;
+    if (step->drawn || step->is_asked || step->expect.present || has_unseen_calls) {
         return;
     }
     const struct command_calls calls = command_calls(st->client);

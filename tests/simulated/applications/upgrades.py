@@ -76,6 +76,11 @@ class Releases(Case):
         self.assertEqual(versions_after(self, self.on_old, "--effect=version=3.5", "--", "./upgrade-careful.sh", "./new"),
                          dict.fromkeys(("n1", "n2", "n3"), version_of(self.new)))
 
+    def test_a_downgrade_without_a_response_is_no_idle_step(self):
+        """etcd 3.5 carries the request out, but does not respond."""
+        file = self.write_scenario("members: 1\nprobe: {put: 1s}", "ctl: downgrade enable previous")
+        self.assertIn("context deadline exceeded", self.quorate("run", file, self.on_new))
+
     def test_the_careless_one_goes_on_after_etcd_has_refused_the_data(self):
         self.assertIn("runbook/quorum/stop", runbook(self, self.on_new, "--", "./upgrade-careless.sh", "./old", code=UNMET))
 

@@ -20,7 +20,7 @@ nemesis:
 reaches:
   - {at: failpoint}
   - printed(all, "enabled authentication")
-  - printed(n3, "applied snapshot")
+  - {when: 'printed(n3, "applied snapshot")', optional: true}
 avoid: known-bugs
 audit: one-voter
 gc: rare

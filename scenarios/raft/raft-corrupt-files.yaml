@@ -20,5 +20,5 @@ timeline:
   - {after: 500ms, ctl: put b 1, via: n1, expect: ok}
 reaches:
   - {if: corrupt == wal, when: 'printed(n3, "crc mismatch|illegal|unexpected EOF|proto:")', optional: if-hidden}
-  - {if: corrupt == snapshot, when: 'printed(n4, "failed to read a snap file")', optional: if-hidden}
+  - {if: corrupt == snapshot, when: 'printed(n4, "failed to read a snap file")', optional: true}   # not on etcd 3.7
 until: 2s

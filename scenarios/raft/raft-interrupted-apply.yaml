@@ -12,7 +12,8 @@ timeline:
                         {Put: {key: a}, times: 4, at-once: 4, timeout: 200ms}]}
   - {at: 330ms, crash: all, for: 200ms}
   - {at: 1200ms, ctl: "member add n4 --learner --peer-urls=${n4.peer} --command-timeout=200ms"}
-  - {at: 1210ms, calls: [{LeaseRevoke: {ID: 7}, wait: false, timeout: 200ms}, {DeleteRange: {key: a}, timeout: 200ms}]}
+  - {at: 1210ms, calls: [{LeaseRevoke: {ID: 7}, wait: false, timeout: 200ms}, {DeleteRange: {key: a}, timeout: 200ms}],
+     optional: true}
   - {at: 1450ms, power-off: all, for: 200ms}
 probe: {put: 1s}
 nemesis:

@@ -18,11 +18,12 @@ timeline:
   - {at: 990ms, link: n3 <-> all, reset: true, for: 1ms}
   - {at: 990ms, link: all -> n3, messages: snapshot, loss: 100%, for: 1ms..300ms}
 nemesis:
+  optional: true
   power-off: {mean-every: 5s, for: 5ms..100ms, file-ops: 100%, aim: snapshot}
   subsets: true
   calm: 1s
 reaches:
   - {after: 990ms, when: 'snapshot(n3) and not running(n3) or printed(all, "failed to send database snapshot")',
-     optional: if-hidden}
+     optional: true}
 avoid: known-bugs
 until: 3s

@@ -125,7 +125,7 @@ class Gaps(Case):
 
     def test_a_campaign_cannot_accept_a_case_without_any_result(self):
         words = ("campaign", self.scenario("members: 1"), "--on=sim:etcd", "--seeds=1..1", "--jobs=1", "--known=runbook/changes")
-        self.assertIn("all of its runs are undecided", self.quorate(*words, "--", "true", code=UNDECIDED))
+        self.assertIn("the run has no result", self.quorate(*words, "--", "true", code=UNDECIDED))
         self.quorate(*words, "--", "etcdctl", "put", "a", "1")
 
     def test_a_cell_in_which_the_script_declines_passes_in_its_replay_too(self):

@@ -10,7 +10,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import UNDECIDED, UNFINISHED, BaseCase
 
 # A few seconds are too short for one round of these cases.
-MANY = "members: 3\nvary: {number: 1..1000}\ntimeline: [{ctl: 'put a ${number}'}]\nprobe: {put: 10ms}\nuntil: 10s\n"
+MANY = "members: 3\nvary: {number: 1..1000}\ntimeline: [{ctl: 'put a ${number}'}]\nprobe: {put: 10ms}\nflags: {snapshot-count: '1${number}'}\nuntil: 10s\n"
 ROUNDS = MANY + "rounds: {cases: 1000}\n"
 CAMPAIGN = "campaign", "--jobs", "1", "--time"
 

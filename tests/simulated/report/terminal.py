@@ -97,8 +97,7 @@ class Campaign(BaseCase):
         self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet) on ", in_pipe(*words))
 
     def test_the_last_line_of_a_pass_says_how_few_scenarios_ran(self):
-        for name in "abcdef":
-            pathlib.Path(f"{name}.yaml").write_text(f"version: 2\nscenario: {name}\nmembers: 1\nuntil: 1s\n")
+        pathlib.Path("a.yaml").write_text("version: 2\nscenario: a\nmembers: 1\nvary: {time: 1..6}\nrounds: {cases: 6}\nuntil: ${time}s\n")
         words = "campaign", ".", "--seeds=1", "--jobs=1", "--time=3s"
         with unittest.mock.patch.dict(os.environ, QUORATE_TEST_RUN_TIME="1s"):
             for more in [], ["--brief"], ["--baseline=sim"], ["--baseline=sim", "--brief"]:

@@ -361,7 +361,7 @@ static void check_random_kinds(struct journal *journal)
             struct buf what = {.mem = journal->mem};
             buf_add_str(&what, "a random fault of the kind ");
             scenario_nemesis_words(given, kind, &what);
-            buf_add_str(&what, is_rare ? ", whose `mean-every` is far longer than the run" : "");
+            buf_add_str(&what, " (lower its `mean-every`, or write `optional: true` in `nemesis`)");
             add_evidence(journal, buf_cstr(&what), has_drawn(journal, spec),
                          is_rare ? EVIDENCE_CHANCES : 1);
         }

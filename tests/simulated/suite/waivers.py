@@ -85,7 +85,7 @@ class Steps(GapsCase):
 
     def test_a_kind_of_random_fault_that_is_too_rare_has_to_be_optional(self):
         rare = CLUSTER + "nemesis: {pause: {mean-every: 300ms}, crash: {mean-every: 100h}%s}"
-        self.assert_gap(rare % "", "a random fault of the kind crash, whose `mean-every` is far longer")
+        self.assert_gap(rare % "", "a random fault of the kind crash (lower its `mean-every`")
         self.assert_passes(rare % ", optional: true")
 
     def test_a_random_pause_does_not_explain_a_destroyed_quorum(self):

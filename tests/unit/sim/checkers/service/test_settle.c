@@ -135,7 +135,9 @@ static void test_a_destroyed_quorum_is_a_gap_unless_the_scenario_expects_it(void
 static void test_random_faults_may_leave_no_quorum(void **state)
 {
     (void)state;
-#define RANDOM_FAULTS "nemesis: {cpu: {mean-every: 100ms, slow: 1ms}}\n"
+#define RANDOM_FAULTS "nemesis: {power-off: {mean-every: 300ms, for: 10ms}}\n"
+    assert_fingerprint_alone(WIPED("[n2, n3]") "nemesis: {cpu: {mean-every: 100ms, slow: 1ms}}\n",
+                             "run/gap");
     assert_fingerprint_alone(WIPED("[n2, n3]") RANDOM_FAULTS, "");
     EXEMPTED(EXEMPTION_NO_QUORUM_LEFT);
     play_hanging(WIPED("n3") RANDOM_FAULTS, WRONG);

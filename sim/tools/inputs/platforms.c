@@ -15,6 +15,7 @@
 #include "scenario/given_secrets.h"
 #include "scenario/runbook_effect.h"
 #include "server/flags.h"
+#include "target/arch_variable.h"
 
 static int read_flags(struct target *target, struct text_list given, struct buf *why,
                       struct messages *messages)
@@ -58,7 +59,8 @@ static int check_variable(const struct target *target, const char *assignment, s
     const char *name = mem_strdup(why->mem, assignment, strcspn(assignment, "="));
     const char *flag = settings_intended_flag(why->mem, name);
     const bool is_for_etcd = flag != NULL || slice_starts_with(slice_str(name), "ETCD_");
-    if (!target->etcd || !is_for_etcd || target_names_variable(target, name)) {
+    const bool is_for_other_cpus = strcmp(name, ARCH_VARIABLE) == 0;
+    if (!target->etcd || !is_for_etcd || is_for_other_cpus || target_names_variable(target, name)) {
         return 0;
     }
     buf_printf(why, "--env: %s ignores %s; remove it", target->version, name);

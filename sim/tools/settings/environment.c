@@ -41,7 +41,7 @@ static bool resembles_etcd(struct slice word)
     for (const char *c = "etcd"; *c != '\0'; c++) {
         shared += slice_find(word, (uint8_t)*c) >= 0 ? 1 : 0;
     }
-    return shared >= 3 && word.len <= shared + 1;
+    return shared >= 3 && word.len <= shared + 1 && word.ptr[0] == 'e';
 }
 
 const char *settings_intended_flag(struct mem *mem, const char *variable)
@@ -300,15 +300,11 @@ static bool is_auxiliary(struct settings *s, const char *name)
 /* Reports a variable that etcd does not take for a flag. */
 static void note_other(struct settings *s, const struct setting *variable)
 {
-    static const char *const of_go[] = {"GOMAXPROCS", "GOGC", "GOMEMLIMIT", "GODEBUG"};
     const char *flag = settings_intended_flag(s->mem, variable->name);
     s->path = variable->path;
     if (flag != NULL) {
         settings_note_gap(s, variable->line, "%s is left out: etcd reads %s only from %s",
                           variable->name, flag, variable_of(s, flag));
-    } else if (s->needs_start && text_is_among(variable->name, of_go, COUNT(of_go))) {
-        settings_note_gap(s, variable->line, "%s is left out: it is no flag; move it to --env",
-                          variable->name);
     } else if (s->needs_start) {
         buf_printf(&s->notes, "%s:%zu: %s is left out: it is no setting of etcd\n", s->path,
                    variable->line, variable->name);

@@ -104,7 +104,6 @@ class Omissions(Case):
                            ("ETCD_NAME=a\nETCD_snapshot_count=5", "line 2"),
                            ("ETCD_NAME=a\nETDC_SNAPSHOT_COUNT=5", "line 2"),
                            ("ETCD_NAME=a\nSNAPSHOT_COUNT=5", "line 2"),
-                           ("ETCD_NAME=a\nGOMAXPROCS=1", "line 2"),
                            ("etcd --auth-token jwt,priv-key=/etc/jwt.key,sign-method=RS256", "auth-token"),
                            ("etcd --name a $MORE", "line 1"),
                            ("etcd --name a\n  --snapshot-count 5", "line 2"),
@@ -112,6 +111,11 @@ class Omissions(Case):
                            ("[Service]\nEnvironment=ETCD_NAME=a\nExecStart=/opt/start.sh", "line 3")):
             with self.subTest(text):
                 self.assertIn(f"did not reach the members: {part}; correct them", self.run_with(text, UNDECIDED))
+
+    def test_variables_of_other_programs_and_of_go_are_only_listed(self):
+        said = self.run_with("ETCD_SNAPSHOT_COUNT=100\nCERT_NAME=a\nGOMAXPROCS=2", 0)
+        for name in "CERT_NAME", "GOMAXPROCS":
+            self.assertIn(f"{name} is left out: it is no setting of etcd", said)
         self.run_with("", UNDECIDED, "--omitted-keys=heartbeat-intervall")  # as in the printed command
 
     def test_a_variable_of_another_program_is_only_listed(self):

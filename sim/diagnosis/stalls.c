@@ -139,7 +139,7 @@ static void write_awaited(const struct journal *journal, size_t member, size_t l
     const struct record_member *own = &journal->record->members[member];
     if (m->paused) {
         buf_add_str(text, "it is paused");
-    } else if (m->applied < m->commit) {
+    } else if (member_reached(m) < m->commit) {
         buf_printf(text, "it does not apply the entries up to %llu, which it knows to be committed",
                    (unsigned long long)m->commit);
     } else if (own->durable < own->last) {
@@ -168,13 +168,14 @@ static void write_idle(const struct scene *scene, size_t member, size_t leader, 
     const struct member_view *m = &journal->members[member];
     index_t last = journal->record->members[member].last;
     int64_t since_ns = idle_since_ns(journal, member);
-    if ((m->applied >= journal->commit_max && m->applied >= last) || m->epoch != journal->epoch ||
+    index_t reached = member_reached(m);
+    if ((reached >= journal->commit_max && reached >= last) || m->epoch != journal->epoch ||
         journal_now(journal) - since_ns < journal->oracle.timeouts.election_ns) {
         return;
     }
-    if (m->applied > 0 || journal_can(journal, SEES_EVENTS)) {
+    if (reached > 0 || journal_can(journal, SEES_EVENTS)) {
         buf_printf(out, "%s has been stuck at entry %llu of %llu since ", m->spec->name,
-                   (unsigned long long)m->applied,
+                   (unsigned long long)reached,
                    (unsigned long long)(last > journal->commit_max ? last : journal->commit_max));
     } else {
         buf_printf(out, "%s has reported no applied entry since ", m->spec->name);

@@ -211,7 +211,8 @@ static bool agrees(const struct settle *s)
             continue;
         }
         if (!m->view->running || !m->view->published || m->view->rejoining ||
-            m->view->applied < needed || m->view->config.index < cluster->journal->newest.index) {
+            member_reached(m->view) < needed ||
+            m->view->config.index < cluster->journal->newest.index) {
             return false;
         }
         if (exact && first != NULL &&

@@ -284,6 +284,30 @@ static void test_settling_starts_and_heals_a_quorum(void **state)
     assert_int_equal(journal_running(f->cluster.journal), f->settle.set);
 }
 
+/* etcd's applied index shows a snapshot only with the next entry, which may never come. */
+static void test_settling_waits_for_the_last_write_as_an_entry_or_in_a_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    struct member_view *lagging = &f->cluster.journal->members[0];
+    put(f);
+    run_for(f, SEC_NS);
+    f->settle = (struct settle){.cluster = &f->cluster,
+                                .rng = &f->rng,
+                                .call = ignore_call,
+                                .rest = REST_HEALED,
+                                .under_load = true,
+                                .stage = SETTLE_AGREE,
+                                .written = lagging->applied};
+    lagging->applied = f->settle.written - 2;
+    lagging->installed = f->settle.written - 1;
+    assert_true(settle_start(&f->settle));
+    run_for(f, SEC_NS);
+    assert_int_equal(f->settle.stage, SETTLE_AGREE);
+    lagging->installed = f->settle.written;
+    run_for(f, SEC_NS);
+    assert_int_equal(f->settle.stage, SETTLE_READ);
+}
+
 static void test_no_progress_is_demanded_without_a_quorum(void **state)
 {
     struct fixture *f = *state;
@@ -345,6 +369,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_member_with_the_last_copy_cannot_be_wiped, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_settling_starts_and_heals_a_quorum, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_settling_waits_for_the_last_write_as_an_entry_or_in_a_snapshot, setup, teardown),
         cmocka_unit_test_setup_teardown(test_no_progress_is_demanded_without_a_quorum, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_settling_does_not_need_a_member_that_lost_durable_data,

@@ -15,6 +15,6 @@ timeline:
   - {ctl: user grant-role root root}
   - {ctl: auth enable}
   - {if: case == diverged, stop: n2, for: 100ms}
-  - {at: 5s, ctl: del a, via: n1}
+  - {at: 5s, ctl: del a, via: n1, optional: true}
   - {ctl: get a --user root:secret, via: n2}
   - {ctl: alarm disarm --user root:secret}

@@ -17,4 +17,4 @@ timeline:
   - {ctl: user passwd zed --interactive=false --user root:secret, stdin: new}
   - {ctl: role delete spare --user root:secret}
   - {ctl: user add alice:secret --user root:secret}
-  - {ctl: put a 1 --user zed:old}
+  - {ctl: put a 1 --user zed:old, optional: true}

@@ -97,7 +97,8 @@ timeline:
   # The new leader has to accept the added member, and to refuse the removed one.
   - {if: state == members and receiver == follower, start: n4}
   - {if: state == no-members, start: n4}
-  - {if: state == members or state == no-members, after: 1s, ctl: "member promote ${n4.id}", via: "${member}"}
+  - {if: state == members or state == no-members, after: 1s, ctl: "member promote ${n4.id}", via: "${member}",
+     optional: true}
   - {if: state == members or state == no-members, crash: n1}
   - {if: state == members or state == no-members, after: 400ms, ctl: put b 1, via: "${member}"}
 reaches:

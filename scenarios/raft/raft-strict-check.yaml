@@ -9,7 +9,7 @@ leader: n1
 flags: {heartbeat-interval: 50, election-timeout: 250, strict-reconfig-check: true}
 timeline:
   - {at: 0s, ctl: "member add n4 --peer-urls=${n4.peer}", via: n1}
-  - {after: 100ms, ctl: "member add n5 --peer-urls=${n5.peer}", via: n1}
+  - {after: 100ms, ctl: "member add n5 --peer-urls=${n5.peer}", via: n1, optional: true}
   - {after: 100ms, ctl: "member promote ${n3.id}", via: n1}
   - {after: 100ms, ctl: "member remove ${n2.id}", via: n1, as: undo}
   - {after: 100ms, ctl: "member remove ${n4.id}", via: n1}

@@ -10,5 +10,5 @@ probe: {put: 500ms}
 timeline:
   - {at: 1s, power-off: n3}
   - {at: 1200ms, start: {member: n3, dir: empty}}
-  - {at: 1500ms, ctl: "member add n10 --peer-urls=${n10.peer}", via: n5}
+  - {at: 1500ms, ctl: "member add n10 --peer-urls=${n10.peer}", via: n5, optional: true}
 until: 3s

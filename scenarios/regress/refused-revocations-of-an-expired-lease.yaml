@@ -13,7 +13,7 @@ timeline:
   - {calls: [{LeaseGrant: {ID: 7, TTL: 3}}, {Put: {key: lock, value: x, lease: 7}}], expect: ok}
   - {ctl: auth enable, expect: ok}
   - {link: n1 <-> others, delay: 40ms, for: 7s}
-  - {at: 2000ms, repeat: &bob {times: 18, steps: [{ctl: "lease revoke 7 --user bob:pw", via: [n1]}]}}
+  - {at: 2000ms, repeat: &bob {times: 18, steps: [{ctl: "lease revoke 7 --user bob:pw", via: [n1], optional: true}]}}
   - {at: 2050ms, repeat: *bob}
   - {at: 2100ms, repeat: *bob}
   - {at: 2150ms, repeat: *bob}

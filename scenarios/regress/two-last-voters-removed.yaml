@@ -9,7 +9,7 @@ machines: {tcp-backoff: false}   # `->` stops only one direction
 timeline:
   - {at: 7s, link: n2 -> n1, delay: 100ms, for: 3s}
   - {at: 8s, ctl: "member remove ${n2.id}", via: [n1], expect: ok}
-  - {at: 8020ms, ctl: "move-leader ${n2.id}", via: [n1]}
+  - {at: 8020ms, ctl: "move-leader ${n2.id}", via: [n1], optional: true}
   - {at: 8050ms, ctl: "member remove ${n1.id}", via: [n1], expect: {exit: 1}}
   - {at: 8060ms, partition: n1 -> n2, for: 3s}
   - {at: 15s, ctl: put a 1, via: [n1], expect: ok}

@@ -291,6 +291,35 @@ static void check_each_application(struct figure_checking *j, const struct figur
     }
 }
 
+/* True if the run has faults and clients, and all requests of those had ended before the first. */
+static bool has_clients_only_before_faults(const struct journal *journal)
+{
+    const int64_t fault_ns = journal_first_fault_ns(journal);
+    bool has_requests = false;
+    ARRAY_EACH (op, journal->ops) {
+        if (op->key != NULL && !op->settling) {
+            if (op->return_ns == NEVER_NS || op->return_ns >= fault_ns) {
+                return false;
+            }
+            has_requests = true;
+        }
+    }
+    return has_requests && fault_ns != INT64_MAX && !journal_has_applications(journal);
+}
+
+static void check_clients_met_faults(struct figure_checking *j, const struct figure_expect *e)
+{
+    if (e->kind != FIGURE_SERVED || j->during != NULL || j->journal->cut_short ||
+        !has_clients_only_before_faults(j->journal)) {
+        return;
+    }
+    const char *text = "percentage served at the end cannot be checked: the clients had stopped "
+                       "before the first fault\n"
+                       "Let them run longer, or name the time that you mean with `during`.";
+    rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
+                (struct breach){.at = e->compare.at, .text = text});
+}
+
 static void check_one(struct figure_checking *j, const struct figure_expect *e)
 {
     const struct scenario *s = j->journal->s;
@@ -315,6 +344,7 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
         stays_missing(j, e->kind)) {
         check_each_application(j, e);
     }
+    check_clients_met_faults(j, e);
     if (found && missing == e->group) {
         rule_held(j->journal, RULE_EXPECT_ATTEMPTS);
     } else if (stays_missing(j, e->kind)) {

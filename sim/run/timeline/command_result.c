@@ -191,9 +191,16 @@ static void keep_printed(struct timeline *t, const struct step_state *st, const 
     command_row(st)->printed = text.len > 0 ? buf_cstr(&text) : NULL;
 }
 
-/* Lists a written command that has sent no request, because later checks may rely on its effect.
- * With `expect`, the step says itself what has to happen. A command that may use every member fails
- * to connect only in an outage, which the summary shows. */
+static bool is_refused_without_fault(const struct timeline *t, const struct step_state *st)
+{
+    const struct op *op = &t->journal->ops.items[st->record->op];
+    return op->outcome == LOAD_REFUSED && t->s->steps[st->index].action.ctl.script == NULL &&
+           journal_first_fault_ns(t->journal) > op->return_ns;
+}
+
+/* Lists a written command that has sent no request or was refused, because later checks may rely on
+ * its effect. With `expect`, the step says itself what has to happen. A command that may use every
+ * member fails to connect only in an outage, which the summary shows. */
 static void note_unsent(struct timeline *t, const struct step_state *st, const char *error)
 {
     const struct step *step = &t->s->steps[st->index];
@@ -213,6 +220,10 @@ static void note_unsent(struct timeline *t, const struct step_state *st, const c
         buf_printf(&why, "sent no request: %.*s", (int)strcspn(error, "\n"), error);
     } else if (strcmp(op->kind, "help") == 0) {
         buf_add_str(&why, "sent no request: it only prints help");
+    } else if (is_refused_without_fault(t, st) && error != NULL) {
+        buf_printf(&why,
+                   "was refused before any fault: %.*s; if that is intended, write `expect: error`",
+                   (int)strcspn(error, "\n"), error);
     }
     if (why.len > 0) {
         step_not_done(t, st->index, NOT_DONE_NO_EFFECT, buf_cstr(&why));

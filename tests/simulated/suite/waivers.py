@@ -91,6 +91,16 @@ class Steps(GapsCase):
     def test_a_random_pause_does_not_explain_a_destroyed_quorum(self):
         self.assert_gap(NO_QUORUM + "nemesis: {pause: {mean-every: 300ms}}", "`settle: none`")
 
+    def test_a_command_that_a_healthy_cluster_refuses_has_to_expect_that(self):
+        refused = "timeline: [{at: 0s, ctl: put a 1}, {ctl: auth enable%s}]"
+        self.assert_gap(refused % "", '"auth enable" never took effect')
+        self.assert_passes(refused % ", expect: error")
+
+    def test_clients_that_stop_before_the_first_fault_do_not_meet_a_limit_on_served(self):
+        keys = "load: {rate: 20/s, for: %s}\ntimeline: [{at: 2s, crash: follower, for: 1s}]\nuntil: 4s\nexpect: [{at: end, served: '>= 10%%'}]"
+        self.assert_gap(keys % "1s", "the clients had stopped before the first fault")
+        self.assert_passes(keys % "4s")
+
     def test_an_optional_step_waives_no_other_step(self):
         self.assert_gap(NO_VICTIM % "" + "\n  - {at: 1200ms, crash: leader, for: 1s, optional: true}", "line 9: ")
 

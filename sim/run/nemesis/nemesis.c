@@ -441,10 +441,7 @@ static void on_hit(struct engine_event *event)
     if (nemesis->journal->phase != RUN_TIMELINE) {
         return;
     }
-    struct cue cue = attack->cue;
-    /* A step can only wait for a snapshot that the member receives. */
-    cue.present &= cue.event != AIM_SNAPSHOT ||
-                   nemesis->timeline->progress[cue.member].snapshot_ns == cue.event_ns;
+    const struct cue cue = attack->cue;
     begin(nemesis, attack);
     for (size_t i = first; i < nemesis->scenario->step_count; i++) {
         nemesis->journal->steps[i].cue = cue;

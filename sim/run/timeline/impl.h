@@ -315,7 +315,9 @@ void discovery_service_crash(struct timeline *t);
 void discovery_service_start(struct timeline *t);
 
 /* condition.c */
-bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns);
+/* Evaluates a condition of `reaches`. There `snapshot` counts only a snapshot that the member
+ * receives: its own ones come in any long run, and etcd does not show them. */
+bool predicate_is_reached(struct timeline *t, const struct predicate *p, int64_t since_ns);
 /* True if the condition of some step depends on the number of disk requests. */
 bool predicates_ask_disks(const struct timeline *t);
 

@@ -221,12 +221,13 @@ static void test_share_names_the_load_that_had_stopped(void **state)
                 VERDICT_UNDECIDED, "api had stopped");
 }
 
-static void test_snapshot_that_a_member_takes_itself_is_no_event(void **state)
+static void test_own_snapshot_counts_in_a_step_but_not_in_reaches(void **state)
 {
     (void)state;
-    assert_gap(THREE "flags: {snapshot-count: 5}\nprobe: {put: 50ms}\nuntil: 2s\n"
-                     "reaches: ['snapshot(n3)']\n",
-               "snapshot(n3)");
+#define SNAPSHOTS THREE "flags: {snapshot-count: 5}\nprobe: {put: 50ms}\nuntil: 2s\n"
+    assert_gap(SNAPSHOTS "reaches: ['snapshot(n3)']\n", "snapshot(n3)");
+    assert_no_caveat(SNAPSHOTS
+                     "timeline: [{when: snapshot(n3), within: 1s, crash: n3, for: 100ms}]\n");
 }
 
 int main(void)
@@ -246,7 +247,7 @@ int main(void)
         cmocka_unit_test(test_absent_key_needs_a_request_that_tried_to_write_it),
         cmocka_unit_test(test_load_that_sends_no_request_is_named),
         cmocka_unit_test(test_share_names_the_load_that_had_stopped),
-        cmocka_unit_test(test_snapshot_that_a_member_takes_itself_is_no_event),
+        cmocka_unit_test(test_own_snapshot_counts_in_a_step_but_not_in_reaches),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -640,7 +640,7 @@ static int run(const struct command *command, int count, char **words)
     if (user_file_read(c.path, SCENARIO_BYTES_MAX, &text, cmd_messages()) != 0) {
         goto out;
     }
-    if (scenario_parse(buf_slice(&text), c.path, &cases, &mistakes, &wrong) == 0) {
+    if (scenario_parse_input(buf_slice(&text), c.path, &cases, &mistakes, &wrong) == 0) {
         if (open_platforms(&c, cases) != 0) {
             goto out;
         }

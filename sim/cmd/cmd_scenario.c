@@ -72,7 +72,7 @@ static int check(const char *name, struct check_platforms *all)
     if (user_file_read(path, SCENARIO_BYTES_MAX, &text, cmd_messages()) != 0) {
         goto out;
     }
-    int err = scenario_parse(buf_slice(&text), path, &s, &mistakes, &count);
+    int err = scenario_parse_input(buf_slice(&text), path, &s, &mistakes, &count);
     const struct platforms *platforms = platforms_for(all, s);
     if (platforms == NULL) {
         goto out;

@@ -606,14 +606,14 @@ static void note_unused(struct scenario *cases, const struct conditions *conditi
     }
 }
 
-int scenario_parse(struct slice text, const char *path, struct scenario **out, struct buf *mistakes,
-                   size_t *count)
-{
-    return scenario_parse_amended(text, path, NULL, out, mistakes, count);
-}
+enum source {
+    FROM_USER,
+    FROM_QUORATE /* stored in a results file, or generated */
+};
 
-int scenario_parse_amended(struct slice text, const char *path, const struct amendment *amendment,
-                           struct scenario **out, struct buf *mistakes, size_t *count)
+static int parse(struct slice text, const char *path, enum source source,
+                 const struct amendment *amendment, struct scenario **out, struct buf *mistakes,
+                 size_t *count)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct diagnostics *m = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*m));
@@ -643,7 +643,7 @@ int scenario_parse_amended(struct slice text, const char *path, const struct ame
             *last = parse_case(p, path, i, &cases);
             last = &(*last)->next;
         }
-        if (file->root != NULL && m->count == 0) {
+        if (source == FROM_USER && file->root != NULL && m->count == 0) {
             refuse_unused_variables(file, m);
             refuse_long_limits_of_file(*out, m);
         }
@@ -659,6 +659,24 @@ int scenario_parse_amended(struct slice text, const char *path, const struct ame
     }
     mem_pool_free(pool);
     return err;
+}
+
+int scenario_parse(struct slice text, const char *path, struct scenario **out, struct buf *mistakes,
+                   size_t *count)
+{
+    return parse(text, path, FROM_QUORATE, NULL, out, mistakes, count);
+}
+
+int scenario_parse_input(struct slice text, const char *path, struct scenario **out,
+                         struct buf *mistakes, size_t *count)
+{
+    return parse(text, path, FROM_USER, NULL, out, mistakes, count);
+}
+
+int scenario_parse_amended(struct slice text, const char *path, const struct amendment *amendment,
+                           struct scenario **out, struct buf *mistakes, size_t *count)
+{
+    return parse(text, path, FROM_USER, amendment, out, mistakes, count);
 }
 
 void scenario_free(struct scenario *s)

@@ -181,7 +181,7 @@ static int read_file(struct campaign *c, const char *path, struct search *search
     if (err != 0) {
         buf_printf(mistakes, "%s: %s\n", path, strerror(errno));
     } else {
-        err = scenario_parse(buf_slice(&text), path, &s, mistakes, &wrong);
+        err = scenario_parse_input(buf_slice(&text), path, &s, mistakes, &wrong);
     }
     if (err == 0 && c->options.target == NULL && run_check_warm_up(s, mistakes) > 0) {
         err = ERR_INVALID;

@@ -70,15 +70,17 @@ static int check_variable(const struct target *target, const char *assignment, s
     return ERR_USAGE;
 }
 
-/* The scripts of pods have variables of their own, so the run reports those that etcd ignores. */
-static int read_variables(struct target *target, const struct run_inputs *inputs, struct buf *why,
+/* The scripts of pods have variables of their own, so the run reports those that etcd ignores. A
+ * stored run is repeated with the variables that it had. */
+static int read_variables(struct target *target, const struct platforms *platforms, struct buf *why,
                           struct messages *messages)
 {
-    const struct text_list given = inputs->env;
-    const bool has_pods = members_are_pods(&inputs->apps.member);
+    const struct text_list given = platforms->given.env;
+    const bool checks_names =
+        !members_are_pods(&platforms->given.apps.member) && !platforms->has_stored_env;
     for (size_t i = 0; i < given.count; i++) {
         if (target_set_variables(target, (struct text_list){&given.items[i], 1}, why) != 0 ||
-            (!has_pods && check_variable(target, given.items[i], why) != 0)) {
+            (checks_names && check_variable(target, given.items[i], why) != 0)) {
             messages_blame(messages, "--env", i);
             return ERR_USAGE;
         }
@@ -270,15 +272,16 @@ static bool suits_built_in(const struct run_inputs *given, struct mem *mem,
 }
 
 /* Returns NULL after a message. */
-static struct target *open_target(const char *name, const struct run_inputs *given,
+static struct target *open_target(const char *name, const struct platforms *platforms,
                                   const struct settings *config, struct mem *mem,
                                   struct messages *messages)
 {
+    const struct run_inputs *given = &platforms->given;
     struct buf why = {.mem = mem};
     struct target *target = mem_alloc(mem, sizeof(*target));
     if (find_server(name, target, &why, messages) != 0 ||
         read_programs(target, given->programs, &why, messages) != 0 ||
-        read_variables(target, given, &why, messages) != 0 ||
+        read_variables(target, platforms, &why, messages) != 0 ||
         (given->config_file != NULL && take_config(config, target, &why, messages) != 0) ||
         read_flags(target, given->flags, &why, messages) != 0) {
         messages_error(messages, "%s", buf_cstr(&why));
@@ -328,7 +331,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem,
             return ERR_USAGE;
         }
         if (strcmp(names.items[i], "sim") != 0) {
-            target = open_target(names.items[i], given, &config, mem, messages);
+            target = open_target(names.items[i], platforms, &config, mem, messages);
             if (target == NULL) {
                 return ERR_USAGE;
             }

@@ -90,7 +90,7 @@ static int open_file(struct input_run *subject, const char *word, struct mem *me
     if (err != 0) {
         return err;
     }
-    err = scenario_parse(buf_slice(&text), buf_cstr(&path), &subject->s, &mistakes, &wrong);
+    err = scenario_parse_input(buf_slice(&text), buf_cstr(&path), &subject->s, &mistakes, &wrong);
     if (err != 0) {
         messages_add(messages, "%s%zu error%s; nothing was run\n", buf_cstr(&mistakes), wrong,
                      text_plural(wrong));

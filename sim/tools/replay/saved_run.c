@@ -292,6 +292,7 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
     const bool own = platforms->given.on == NULL && stored->on != NULL;
     const bool names_programs = platforms->given.programs.count > 0;
     platforms->is_relocated = platforms->given.on != NULL || names_programs;
+    platforms->has_stored_env = platforms->given.env.count == 0;
     if (!has_programs(kept, &platforms->given, mem, messages) ||
         !inherit_options(stored, &platforms->given, mem, messages)) {
         return ERR_USAGE;
@@ -305,7 +306,7 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
     kept->apps = platforms->given.apps;
     if (err == 0 && !saved_run_is_real(kept)) {
         struct buf mistakes = {.mem = mem};
-        if (!pod_fit(&kept->apps.member, &kept->s, &mistakes)) {
+        if (!pod_fit_stored(&kept->apps.member, &kept->s, &mistakes)) {
             messages_show(messages, &mistakes);
             return ERR_USAGE;
         }

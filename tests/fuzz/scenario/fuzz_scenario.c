@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
     struct buf mistakes;
     buf_init(&mistakes, mem_pool_mem(pool));
-    int err = scenario_parse(slice_of(data, size), "fuzz", &s, &mistakes, &count);
+    int err = scenario_parse_input(slice_of(data, size), "fuzz", &s, &mistakes, &count);
     ASSERT((err == 0) == (s != NULL));
     ASSERT((err == 0) == (count == 0));
     ASSERT((err == 0) == (mistakes.len == 0));

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """The campaign chart-basics, scenarios for any number of pods, and cases that are not run: basics.py QUORATE"""
+import contextlib
 import pathlib
 import re
 import shlex
+import sqlite3
 import sys
 import unittest
 from xml.etree import ElementTree
@@ -75,6 +77,14 @@ class Sizes(ChartCase):
     def test_other_commands_and_manifests_have_their_own_size(self):
         self.assertEqual(self.size("--manifest", self.manifest(2))[0], 2)
         self.assertEqual(self.size("--render", f"SIZE=$QUORATE_REPLICAS {PARALLEL} 1", "--replicas", 1)[0], 1)
+
+    def test_a_stored_run_is_repeated_although_its_command_ignores_the_number(self):
+        render = "--render", f"SIZE=$QUORATE_REPLICAS {PARALLEL} 1"
+        self.quorate("run", self.own(), *ETCD, "--until", "1ms", *render, "--replicas", 1, "--db", "r.db")
+        with contextlib.closing(sqlite3.connect("r.db")) as db, db:  # 0.12 did not need --replicas
+            db.execute("UPDATE run SET knobs = json_remove(knobs, '$.replicas')")
+            self.assertNotIn('"replicas"', db.execute("SELECT knobs FROM run").fetchone()[0])
+        self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", *render))
 
     def test_a_size_that_cannot_be_tested_is_refused_once(self):
         for options, text in [

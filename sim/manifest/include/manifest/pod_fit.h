@@ -9,5 +9,8 @@
  * cases cannot have that size. */
 bool pod_fit(const struct pod_commands *given, struct scenario **cases,
              struct buf *mistakes) MUST_CHECK;
+/* The same for a stored run, which is repeated even if its --render ignored $QUORATE_REPLICAS. */
+bool pod_fit_stored(const struct pod_commands *given, struct scenario **cases,
+                    struct buf *mistakes) MUST_CHECK;
 
 #endif

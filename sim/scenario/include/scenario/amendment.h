@@ -12,7 +12,7 @@ struct amendment {
                   struct mem *mem);
 };
 
-/* Like scenario_parse. `amendment` may be NULL. */
+/* Like scenario_parse_input. `amendment` may be NULL. */
 int scenario_parse_amended(struct slice text, const char *path, const struct amendment *amendment,
                            struct scenario **out, struct buf *mistakes, size_t *count) MUST_CHECK;
 

@@ -291,6 +291,10 @@ static inline size_t scenario_swept_step(const struct scenario *s)
  * scenario, linked by `next`. */
 int scenario_parse(struct slice text, const char *path, struct scenario **out, struct buf *mistakes,
                    size_t *count) MUST_CHECK;
+/* Like scenario_parse, for a file that the user gives. It also refuses what could run but would
+ * test nothing, such as identical cases. The text of a stored run must open in spite of that. */
+int scenario_parse_input(struct slice text, const char *path, struct scenario **out,
+                         struct buf *mistakes, size_t *count) MUST_CHECK;
 void scenario_free(struct scenario *s);
 /* Returns the case with this name, or the first case if none has the name, and frees the other
  * cases. */

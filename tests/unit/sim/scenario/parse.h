@@ -15,7 +15,7 @@ static inline struct parsed parse(const char *text)
 {
     struct parsed p = {.pool = mem_pool_new(UINT64_C(1) << 30, 0xA5)};
     buf_init(&p.mistakes, mem_pool_mem(p.pool));
-    int err = scenario_parse(slice_str(text), "t.yaml", &p.s, &p.mistakes, &p.count);
+    int err = scenario_parse_input(slice_str(text), "t.yaml", &p.s, &p.mistakes, &p.count);
     (void)err;
     return p;
 }

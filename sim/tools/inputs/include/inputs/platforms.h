@@ -15,6 +15,7 @@ struct platforms {
     const char *stated_at;  /* PATH:LINE of the `on` that has set given.on; NULL: none has */
     bool is_quiet;          /* another process has already warned about these options */
     bool is_relocated;      /* as in struct target */
+    bool has_stored_env;    /* given.env is that of a stored run, and not the user's */
     struct slice generated; /* as in struct chart_options */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;

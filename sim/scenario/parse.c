@@ -509,6 +509,7 @@ static struct parsed_file *read_file(struct slice text, const struct amendment *
     struct parsed_file *file = mem_zalloc(mem, 1, sizeof(*file));
     file->pool = pool;
     file->users = 1;
+    file->written_keys.hashes.mem = mem;
     file->text = slice_of(text_copy_slice(mem, text), text.len);
     struct tree *root = tree_read(text, m, mem);
     if (root != NULL) {
@@ -551,6 +552,7 @@ static struct scenario *parse_case(struct parser p, const char *path, size_t whi
     s->settle_ns = SCENARIO_SETTLE_NS;
     s->members = mem_zalloc(mem, SCENARIO_MEMBERS_MAX, sizeof(s->members[0]));
     s->text = file->text;
+    s->written_keys = &file->written_keys.list;
     p.s = s;
     p.mem = mem;
     if (root->kind != TREE_MAP) {
@@ -641,6 +643,9 @@ static int parse(struct slice text, const char *path, enum source source,
         for (size_t i = 0; file->root != NULL && i < cases; i++) {
             const struct parser p = {.m = m, .conditions = &conditions, .file = file};
             *last = parse_case(p, path, i, &cases);
+            if (m->count == 0) {
+                written_keys_add(&file->written_keys, *last, mem_pool_mem((*last)->pool));
+            }
             last = &(*last)->next;
         }
         if (source == FROM_USER && file->root != NULL && m->count == 0) {

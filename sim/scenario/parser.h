@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "scenario/pod_naming.h"
 #include "scenario/tree.h"
+#include "scenario/written_keys.h"
 
 /* An `if` of the file. */
 struct condition {
@@ -30,7 +31,8 @@ struct parsed_file {
     size_t users;
     struct slice text;
     const struct tree *root;
-    const struct expansion *vary; /* its valid tables; NULL: they have not been read */
+    const struct expansion *vary;     /* its valid tables; NULL: they have not been read */
+    struct written_keys written_keys; /* of all cases */
     struct shared_relay {
         struct slice text;
         const struct tree *steps;

@@ -1,130 +1,149 @@
-/* Finds the expectation that a key is absent although nobody has tried to write it, as with a
+/* Finds the expectation that a key is absent although no step or request writes it, as with a
  * misspelt key. */
+#include <stdlib.h>
+
+#include "base/bisect.h"
 #include "base/text.h"
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/command.h"
+#include "scenario/optional_step.h"
 
-/* The keys of a RangeRequest. */
-struct key_search {
+/* The keys that something has tried to write, or would write in another case. */
+struct writes {
     struct part_visitor visitor;
-    struct slice key;
-    struct slice end;
-    bool is_found;
+    struct journal *journal;
+    bool is_collected;
+    ARRAY(struct slice) keys; /* sorted */
+    bool has_unknown_keys;    /* the server has chosen some */
 };
 
-static bool covers(const struct key_search *search, struct slice key)
+static void add_key(struct writes *writes, struct slice key)
 {
-    if (search->end.len == 0) {
-        return slice_eq(key, search->key);
-    }
-    const bool is_open = search->end.len == 1 && search->end.ptr[0] == 0;
-    return slice_cmp(key, search->key) >= 0 && (is_open || slice_cmp(key, search->end) < 0);
+    struct mem *mem = writes->journal->mem;
+    *ARRAY_PUSH(mem, writes->keys) = slice_of(text_copy_slice(mem, key), key.len);
 }
 
 static void visit_part(struct part_visitor *visitor, const ProtobufCMessage *part)
 {
-    struct key_search *search = container_of(visitor, struct key_search, visitor);
     if (part->descriptor == &etcdserverpb__put_request__descriptor) {
         const Etcdserverpb__PutRequest *put = (const void *)part;
-        search->is_found |= covers(search, pb_slice(put->key));
+        add_key(container_of(visitor, struct writes, visitor), pb_slice(put->key));
     }
 }
 
-/* A command that could not log in has made no call for its key. */
-static bool is_named_by_command(const struct scenario *s, const struct key_search *search)
+static int compare_keys(const void *a, const void *b)
 {
-    for (size_t i = 0; i < s->step_count; i++) {
-        const struct ctl_action *ctl = &s->steps[i].action.ctl;
-        if (ctl_action_is(ctl, "put", NULL) &&
-            covers(search, slice_str(ctl_action_argument(ctl)))) {
-            return true;
-        }
-    }
-    return false;
+    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-static bool may_be_written(struct journal *journal, struct slice key, struct slice end)
+static void collect(struct writes *writes)
 {
-    struct key_search search = {{visit_part}, key, end, false};
+    struct journal *journal = writes->journal;
+    const struct text_list *named = journal->s->written_keys;
+    for (size_t i = 0; named != NULL && i < named->count; i++) {
+        add_key(writes, slice_str(named->items[i]));
+    }
     ARRAY_EACH (call, journal->calls.calls) {
         if (call->method == METHOD_PUT || call->method == METHOD_TXN) {
             void *request = call_request(call, journal->mem);
-            message_visit(request, &search.visitor);
+            message_visit(request, &writes->visitor);
             pb_free(journal->mem, request);
         }
-        /* The server chooses the keys of these. */
-        if (search.is_found || call->method == METHOD_LOCK || call->method == METHOD_CAMPAIGN) {
-            return true;
-        }
+        writes->has_unknown_keys |= call->method == METHOD_LOCK || call->method == METHOD_CAMPAIGN;
     }
-    return is_named_by_command(journal->s, &search);
+    if (writes->keys.count > 0) {
+        qsort(writes->keys.items, writes->keys.count, sizeof(struct slice), compare_keys);
+    }
+    writes->is_collected = true;
 }
 
-static void check_range(struct journal *journal, struct position at, struct slice key,
-                        struct slice end)
+/* `key` and `end` are those of a RangeRequest. */
+static bool may_be_written(struct writes *writes, struct slice key, struct slice end)
 {
-    if (may_be_written(journal, key, end)) {
+    if (!writes->is_collected) {
+        collect(writes);
+    }
+    size_t at;
+    BISECT(at, writes->keys.count, slice_cmp(writes->keys.items[at], key) < 0);
+    if (writes->has_unknown_keys || at == writes->keys.count) {
+        return writes->has_unknown_keys;
+    }
+    const struct slice next = writes->keys.items[at];
+    if (end.len == 0) {
+        return slice_eq(next, key);
+    }
+    const bool is_open = end.len == 1 && end.ptr[0] == 0;
+    return is_open || slice_cmp(next, end) < 0;
+}
+
+static void check_range(struct writes *writes, struct position at, struct slice key,
+                        struct slice end, const char *advice)
+{
+    struct journal *journal = writes->journal;
+    if (may_be_written(writes, key, end)) {
         return;
     }
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text, "this expectation has tested nothing: no request has tried to write %s",
+    buf_printf(&text, "this expectation has tested nothing: no step or request writes %s",
                end.len > 0 ? "a key in the range from " : "");
     text_printable(&text, key);
     rule_broken(journal, RULE_EXPECT_TESTED,
-                (struct breach){.at = at,
-                                .text = buf_cstr(&text),
-                                .why = "correct the key, or add the step that writes it; a read "
-                                       "that only has to succeed takes `expect: ok`"});
+                (struct breach){
+                    .at = at, .text = buf_cstr(&text), .why = failure_wrapped(journal, advice)});
 }
 
-static void check_read(struct journal *journal, const struct step *step, const struct call *call)
+static void check_read(struct writes *writes, const struct step *step, const struct call *call)
 {
-    Etcdserverpb__RangeRequest *request = call_request(call, journal->mem);
-    Etcdserverpb__RangeResponse *response = call_response(call, journal->mem);
+    struct mem *mem = writes->journal->mem;
+    Etcdserverpb__RangeRequest *request = call_request(call, mem);
+    Etcdserverpb__RangeResponse *response = call_response(call, mem);
     if (request != NULL && response != NULL && response->count == 0) {
-        check_range(journal, step->at, pb_slice(request->key), pb_slice(request->range_end));
+        check_range(writes, step->at, pb_slice(request->key), pb_slice(request->range_end),
+                    "correct the key; if nothing is meant to write it, add `optional: true` to "
+                    "this step");
     }
-    pb_free(journal->mem, (void *)request);
-    pb_free(journal->mem, (void *)response);
+    pb_free(mem, (void *)request);
+    pb_free(mem, (void *)response);
 }
 
+/* The recording of a run that has passed lacks the other cases of its file. */
 static bool sees_all_writers(const struct journal *journal)
 {
+    const struct scenario *s = journal->s;
+    const bool is_recorded_pass = s->from.given && s->from.fails == NULL;
     return (journal->system->lacks & NEEDS_ETCD_API) == 0 && !has_other_clients(journal) &&
-           journal->s->app_count == 0 && !journal->s->data.given;
+           s->app_count == 0 && !s->data.given && !is_recorded_pass;
 }
 
-/* True if the step is a `get` whose expectation is only met by an output without keys. */
 static bool expects_no_key(const struct step *step)
 {
-    const struct step_expect *e = &step->expect;
-    bool expects_none = e->stdout_text != NULL && *e->stdout_text == '\0';
-    ARRAY_EACH (text, e->contains) {
-        expects_none |= strstr(*text, "\"Count\" : 0") != NULL;
-    }
-    return expects_none && ctl_action_is(&step->action.ctl, "get", NULL);
+    const char *output = step->expect.stdout_text;
+    return output != NULL && *output == '\0' && ctl_action_is(&step->action.ctl, "get", NULL);
 }
 
 void check_absent_keys(struct journal *journal)
 {
     const struct scenario *s = journal->s;
+    struct writes writes = {.visitor = {visit_part}, .journal = journal};
     if (!sees_all_writers(journal)) {
         return;
     }
     for (size_t i = 0; i < s->step_count; i++) {
-        const struct call *call =
-            expects_no_key(&s->steps[i]) ? step_last_call(journal, &journal->steps[i]) : NULL;
+        const bool is_checked = expects_no_key(&s->steps[i]) && !step_is_optional(&s->steps[i]);
+        const struct call *call = is_checked ? step_last_call(journal, &journal->steps[i]) : NULL;
         if (call != NULL && call->method == METHOD_RANGE) {
-            check_read(journal, &s->steps[i], call);
+            check_read(&writes, &s->steps[i], call);
         }
     }
     for (size_t i = 0; i < s->end_count; i++) {
         for (size_t k = 0; k < s->ends[i].key_count; k++) {
             const struct key_expect *e = &s->ends[i].keys[k];
             if (e->value == NULL && strstr(e->key, "${") == NULL) {
-                check_range(journal, e->at, slice_str(e->key), slice_str(""));
+                check_range(&writes, e->at, slice_str(e->key), slice_str(""),
+                            "correct the key; if nothing is meant to write it, check it with the "
+                            "step `{ctl: get KEY, expect: empty, optional: true}`");
             }
         }
     }

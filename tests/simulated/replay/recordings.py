@@ -193,6 +193,12 @@ class Verdicts(Case):
             self.assertEqual(failure("last.yaml"), failure("s.yaml"))
         return load(pathlib.Path("last.yaml").read_text())["timeline"]
 
+    def test_a_control_case_passes_in_its_recording(self):
+        file = self.write_scenario("members: 1\nvary: {mode: [write, skip]}", "if: mode == write, ctl: put a 1",
+                                   "if: mode == skip, ctl: get a, expect: empty")
+        self.quorate("record", file, "--case=skip", "-o", "skip.yaml")
+        self.quorate("run", "skip.yaml")
+
     def test_a_condition_that_never_comes_true(self):
         self.scenario(THREE, "{ctl: put a 1}, {crash: n3}, {when: running(n3), within: 1s}")
         self.assertEqual([step.get("strict") for step in self.check_verdict(UNMET)], [None, "true"])

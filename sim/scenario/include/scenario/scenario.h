@@ -158,6 +158,8 @@ struct scenario {
     const char *name;      /* name of the scenario; NAME.CASE if the file has several cases */
     const char *case_name; /* name of the case in `vary`; NULL: the file has no cases */
     struct scenario *next; /* the next case of the file; freed with this one */
+    /* The keys that steps write in any case of the file; NULL: the scenario is from no file. */
+    const struct text_list *written_keys;
     const char *about;
     const char *answer;        /* to the question in `about`; NULL: there is none */
     struct text_list symptoms; /* texts of etcd's errors and logs that lead to it */

@@ -194,15 +194,32 @@ static void test_absent_key_needs_a_request_that_tried_to_write_it(void **state)
     (void)state;
 #define DELETED THREE "timeline:\n  - {at: 0s, ctl: put /a/x 1}\n  - {ctl: del /a/x}\n"
     assert_ends(DELETED "expect: [{at: end, keys: {/b/x: }}]\n", VERDICT_UNDECIDED,
-                "no request has tried to write /b/x");
+                "no step or request writes /b/x");
     assert_ends(DELETED "  - {ctl: get /b/ --prefix, expect: empty}\n", VERDICT_UNDECIDED,
                 "a key in the range from /b/");
-    assert_ends(DELETED "  - {ctl: get /b/ --prefix -w fields, "
-                        "expect: {contains: '\"Count\" : 0'}}\n",
-                VERDICT_UNDECIDED, "a key in the range from /b/");
+    assert_ends(DELETED "  - {ctl: get /a, expect: empty}\n", VERDICT_UNDECIDED,
+                "`optional: true`");
+    assert_no_caveat(DELETED "  - {ctl: get /a, expect: empty, optional: true}\n");
+    assert_ends(DELETED "  - {ctl: put b 1}\n  - {ctl: get b, expect: empty, optional: true}\n",
+                VERDICT_UNMET, "get b");
     assert_no_caveat(DELETED "  - {ctl: get /a/ --prefix, expect: empty}\n"
                              "  - {ctl: get /b/x, expect: ok}\n"
                              "expect: [{at: end, keys: {/a/x: }}]\n");
+}
+
+static void test_absent_key_may_be_written_in_another_case(void **state)
+{
+    (void)state;
+#define CONTROL(write, read)                                                       \
+    THREE "vary: {mode: [skip, write]}\ntimeline:\n  - {if: mode == write, " write \
+          "}\n  - {if: mode == skip, ctl: get " read ", expect: empty}\n"
+    assert_no_caveat(CONTROL("ctl: put a 1", "a"));
+    assert_ends(CONTROL("ctl: put a 1", "b"), VERDICT_UNDECIDED, "no step or request writes b");
+    assert_no_caveat(CONTROL("ctl: txn, stdin: \"\\nput b 1\\nput \\\"a\\\" 1\\n\\n\\n\"", "a"));
+    assert_no_caveat(CONTROL("ctl: lock a", "a/ --prefix"));
+    assert_no_caveat(CONTROL("calls: {Put: {key: a}}", "a"));
+    assert_no_caveat(CONTROL("calls: {Txn: {success: [{request_put: {key: a}}]}}", "a"));
+    assert_ends(CONTROL("calls: {Txn: {compare: [{key: a}]}}", "a"), VERDICT_UNDECIDED, "writes a");
 }
 
 static void test_load_that_sends_no_request_is_named(void **state)
@@ -245,6 +262,7 @@ int main(void)
         cmocka_unit_test(test_empty_expectation_and_interval_after_the_end_are_named),
         cmocka_unit_test(test_any_error_is_not_met_by_a_command_that_fails_before_its_request),
         cmocka_unit_test(test_absent_key_needs_a_request_that_tried_to_write_it),
+        cmocka_unit_test(test_absent_key_may_be_written_in_another_case),
         cmocka_unit_test(test_load_that_sends_no_request_is_named),
         cmocka_unit_test(test_share_names_the_load_that_had_stopped),
         cmocka_unit_test(test_own_snapshot_counts_in_a_step_but_not_in_reaches),

@@ -1,4 +1,5 @@
-/* Refuses a variable of `vary` that nothing uses, because its cases would test the same. */
+/* Refuses cases of `vary` that test the same, because nothing uses the values in which they differ.
+ */
 #include "base/text.h"
 #include "expand.h"
 #include "map_edits.h"
@@ -52,22 +53,54 @@ static bool is_same(const struct tree *a, const struct tree *b)
     return same;
 }
 
-static bool differs_between_cases(const struct tree *cases, const char *name)
+/* Returns the first name whose value differs between two rows of a table; NULL: there is none. */
+static const struct tree *first_difference(const struct tree *a, const struct tree *b,
+                                           const struct text_list *names)
 {
-    for (size_t i = 1; i < cases->count; i++) {
-        if (!is_same(tree_get(cases->items[0], name), tree_get(cases->items[i], name))) {
-            return true;
+    for (size_t i = 0; i < a->count; i++) {
+        const char *name = a->keys[i]->text;
+        if (text_is_among(name, names->items, names->count) &&
+            !is_same(a->items[i], tree_get(b, name))) {
+            return a->keys[i];
         }
     }
-    return false;
+    return NULL;
 }
 
-static void refuse(struct diagnostics *m, const struct tree *name)
+/* Rows that are equal as they are written, such as a default beside the same value, are accepted
+ * if others differ. */
+static void check_table(const struct tree *root, const struct tree *variable,
+                        const struct tree *cases, struct diagnostics *m)
 {
-    diagnostic_add(m, name->at,
-                   "nothing uses \"%s\", so its cases test the same; write \"${%s}\" where the "
-                   "value belongs, or remove it",
-                   name->text, name->text);
+    struct text_list used = {0};
+    struct text_list unused = {0};
+    bool has_difference = false;
+    for (size_t k = 0; k < cases->items[0]->count; k++) {
+        const char *name = cases->items[0]->keys[k]->text;
+        text_list_add(is_used(root, name, m->mem) ? &used : &unused, name, m->mem);
+    }
+    for (size_t i = 0; i < cases->count; i++) {
+        for (size_t k = i + 1; k < cases->count; k++) {
+            if (first_difference(cases->items[i], cases->items[k], &used) != NULL) {
+                has_difference = true;
+                continue;
+            }
+            const struct tree *name = first_difference(cases->items[i], cases->items[k], &unused);
+            if (name != NULL) {
+                diagnostic_add(m, name->at,
+                               "nothing uses \"%s\", so the cases %s and %s test the same; write "
+                               "\"${%s}\" where the value belongs, or remove a case",
+                               name->text, cases->keys[i]->text, cases->keys[k]->text, name->text);
+                return;
+            }
+        }
+    }
+    if (!has_difference) {
+        diagnostic_add(m, variable->at,
+                       "nothing uses \"%s\", so its cases test the same; write \"${%s}\" where the "
+                       "value belongs, or remove it and repeat the run with `campaign --seeds`",
+                       variable->text, variable->text);
+    }
 }
 
 void refuse_unused_variables(const struct parsed_file *file, struct diagnostics *m)
@@ -75,19 +108,8 @@ void refuse_unused_variables(const struct parsed_file *file, struct diagnostics 
     const struct tree *vary = tree_get(file->root, "vary");
     for (size_t i = 0; vary != NULL && i < vary->count; i++) {
         const struct tree *cases = file->vary->tables[i].cases;
-        const struct tree *values = cases->items[0];
-        bool has_differing_value = false;
-        for (size_t k = 0; k < values->count; k++) {
-            const char *name = values->keys[k]->text;
-            const bool differs = differs_between_cases(cases, name);
-            has_differing_value |= differs;
-            if (differs && !is_used(file->root, name, m->mem)) {
-                refuse(m, values->keys[k]);
-            }
-        }
-        if (cases->count > 1 && !has_differing_value &&
-            !is_used(file->root, vary->keys[i]->text, m->mem)) {
-            refuse(m, vary->keys[i]);
+        if (cases->count > 1 && !is_used(file->root, vary->keys[i]->text, m->mem)) {
+            check_table(file->root, vary->keys[i], cases, m);
         }
     }
 }

@@ -65,13 +65,17 @@ static void assert_accepted(const char *text)
 static void test_variable_that_nothing_uses_is_refused(void **state)
 {
     (void)state;
-#define UNUSED(name)                                                         \
-    "nothing uses \"" name "\", so its cases test the same; write \"${" name \
-    "}\" where the value "                                                   \
-    "belongs, or remove it\n"
 #define TABLE HEAD "vary: {v: {a: {x: 1, y: 1}, b: {x: 2, y: 2}}}\n"
-    assert_mistakes(HEAD "vary: {v: [1, 2]}\n", "t.yaml:5:8: " UNUSED("v"));
-    assert_mistakes(TABLE "about: ${y}\nweight: ${x}\n", "t.yaml:5:22: " UNUSED("y"));
+    assert_mistakes(
+        HEAD "vary: {v: 1..3}\n",
+        "t.yaml:5:8: nothing uses \"v\", so its cases test the same; write \"${v}\" where the "
+        "value belongs, or remove it and repeat the run with `campaign --seeds`\n");
+    assert_mistakes(HEAD "vary: {v: {a: {x: 1, y: 1}, b: {x: 2, y: 1}, c: {x: 1, y: 2}}}\nabout: "
+                         "${y}\nweight: ${x}\n",
+                    "t.yaml:5:22: nothing uses \"y\", so the cases a and c test the same; write "
+                    "\"${y}\" where the value belongs, or remove a case\n");
+    assert_accepted(TABLE "about: ${y}\nweight: ${x}\n");
+    assert_accepted(TABLE "expect: [{at: end, if: v == a, voters: 3}]\n");
     assert_accepted(TABLE "expect: [{at: end, if: y == 1, voters: '${x}'}]\n");
     assert_accepted(HEAD "vary: {v: [1, 2]}\nexpect: [{at: end, if: v != 1, voters: 3}]\n");
 }

@@ -53,8 +53,18 @@ static void check_command(struct journal *journal, const struct step *step,
     }
 }
 
-/* Returns why the command has failed before its own request, where no fault explains that; NULL: it
- * has not. */
+/* True if the endpoints of the call are members that do not serve, or may be cut off. */
+static bool has_unavailable_endpoints(const struct journal *journal, const struct call *call,
+                                      int64_t time_ns)
+{
+    const struct endpoints endpoints = endpoints_of_call(journal, call);
+    int64_t until_ns = INT64_MAX;
+    const enum obstacle obstacle = endpoints_obstacle(journal, &endpoints, time_ns, &until_ns);
+    return obstacle != OBSTACLE_NONE && obstacle != OBSTACLE_ADDRESS;
+}
+
+/* Returns why the command has failed before its own request, unless its member was unavailable;
+ * NULL: it has not. */
 static const char *why_request_unsent(struct journal *journal, const struct step *step,
                                       const struct step_record *st)
 {
@@ -74,11 +84,15 @@ static const char *why_request_unsent(struct journal *journal, const struct step
         }
     }
     const bool names_endpoint = ctl->via.count > 0 || *ctl_action_value(ctl, "endpoints") != '\0';
-    const bool is_unsent = endpoints_unsent_call(journal, st->client->name,
-                                                 journal->ops.items[st->op].call_ns, INT64_MAX);
-    return names_endpoint && is_unsent && journal_first_fault_ns(journal) > call->end_ns
-               ? "it could not reach its endpoint"
-               : NULL;
+    const struct op *op = &journal->ops.items[st->op];
+    const struct call *unsent =
+        endpoints_unsent_call(journal, st->client->name, op->call_ns, INT64_MAX);
+    if (!names_endpoint || unsent == NULL ||
+        has_unavailable_endpoints(journal, unsent, unsent->queued_ns) ||
+        has_unavailable_endpoints(journal, unsent, op->return_ns)) {
+        return NULL;
+    }
+    return "it could not reach its endpoint";
 }
 
 /* A step that accepts any error is about its request. */

@@ -187,6 +187,13 @@ static void test_any_error_is_not_met_by_a_command_that_fails_before_its_request
     assert_ends(PUT "  - {ctl: 'put a 2 --endpoints 127.0.0.1:1', expect: error}\n",
                 VERDICT_UNDECIDED, "because it could not reach its endpoint");
     assert_no_caveat(PUT "  - {crash: n3}\n  - {ctl: put a 2, via: n3, expect: error}\n");
+    assert_ends(PUT
+                "  - {crash: n3}\n  - {ctl: 'put a 2 --endpoints 127.0.0.1:1', expect: error}\n",
+                VERDICT_UNDECIDED, "because it could not reach its endpoint");
+    assert_no_caveat(PUT "  - {at: 6s, ctl: member remove n3}\n  - {at: 10s, ctl: put a 2, via: "
+                         "n3, expect: error}\n");
+    assert_no_caveat(HEAD "members: 3\nboot: cold\nuntil: 15s\ntimeline:\n  - {at: 1s, ctl: put a "
+                          "1, via: n1, expect: error}\n  - {at: 10s, start: all}\n");
 }
 
 static void test_absent_key_needs_a_request_that_tried_to_write_it(void **state)

@@ -2,14 +2,17 @@
  * Only lengths that the file fixes count: a run or interval that waits for something could last
  * longer. */
 #include "base/each.h"
+#include "base/hash.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "expand.h"
 #include "scenario/grace.h"
 
 #define UNBOUNDED INT64_MAX
 
-/* One place in the file, over all cases. */
+/* One value at one place in the file, over all cases that have it. */
 struct limit {
+    const struct scenario *s; /* the first of them */
     struct position at;
     int64_t limit_ns;
     int64_t most_ns; /* that the limited time can be */
@@ -19,23 +22,24 @@ struct limit {
 struct limits {
     struct mem *mem;
     ARRAY(struct limit) list;
-    struct map numbers; /* in `list`, from 1, by line and column */
+    struct map numbers; /* in `list`, from 1, by the hash of place and value */
 };
 
-static void note(struct limits *all, struct compare c, int64_t most_ns)
+static void note(struct limits *all, const struct scenario *s, struct compare c, int64_t most_ns)
 {
     if (c.op != COMPARE_LE && c.op != COMPARE_LT) {
         return;
     }
     const bool can_fail = most_ns == UNBOUNDED || !scenario_compare(&c, most_ns);
     const uint64_t place = (uint64_t)c.at.line << 32 | (uint32_t)c.at.column;
-    const size_t number = (uintptr_t)map_get(&all->numbers, place);
+    const uint64_t hash = hash64(&c.value, sizeof(c.value), place);
+    const size_t number = (uintptr_t)map_get(&all->numbers, hash);
     if (number != 0) {
         all->list.items[number - 1].can_fail |= can_fail;
         return;
     }
-    *ARRAY_PUSH(all->mem, all->list) = (struct limit){c.at, c.value, most_ns, can_fail};
-    (void)map_put(&all->numbers, place, (void *)(uintptr_t)all->list.count);
+    *ARRAY_PUSH(all->mem, all->list) = (struct limit){s, c.at, c.value, most_ns, can_fail};
+    (void)map_put(&all->numbers, hash, (void *)(uintptr_t)all->list.count);
 }
 
 static int64_t timeline_ns(const struct scenario *s)
@@ -95,7 +99,7 @@ static void note_figures(struct limits *all, const struct scenario *s,
 {
     ARRAY_EACH (e, *list) {
         if (figure_types[e->kind].unit == UNIT_DURATION) {
-            note(all, e->compare, most_ns(s, e->kind, span_ns));
+            note(all, s, e->compare, most_ns(s, e->kind, span_ns));
         }
     }
 }
@@ -110,7 +114,7 @@ static void note_case(struct limits *all, const struct scenario *s)
         note_figures(all, s, &e->figures, interval_ns(s, e));
         for (int k = 0; k < SERVICE_COUNT; k++) {
             if (e->limit_ns[k] > 0) {
-                note(all, (struct compare){COMPARE_LE, e->limit_ns[k], e->demand_at[k]},
+                note(all, s, (struct compare){COMPARE_LE, e->limit_ns[k], e->demand_at[k]},
                      observed_ns(s));
             }
         }
@@ -118,9 +122,33 @@ static void note_case(struct limits *all, const struct scenario *s)
     for (size_t i = 0; i < s->step_count; i++) {
         const struct range *took = &s->steps[i].expect.took;
         if (took->present && took->low <= 0 && took->high != INT64_MAX) {
-            note(all, (struct compare){COMPARE_LE, took->high, took->at}, timeline_ns(s));
+            note(all, s, (struct compare){COMPARE_LE, took->high, took->at}, observed_ns(s));
         }
     }
+}
+
+static void refuse(const struct limit *limit, struct diagnostics *m)
+{
+    const struct scenario *s = limit->s;
+    const char *in_case =
+        s->case_name != NULL ? text_printf(m->mem, " in the case %s", s->case_name) : "";
+    char given[32];
+    char most[32];
+    char until[32];
+    duration_format(given, sizeof(given), limit->limit_ns);
+    duration_format(most, sizeof(most), limit->most_ns);
+    if (limit->most_ns < observed_ns(s)) {
+        diagnostic_add(m, limit->at,
+                       "a limit of %s cannot be exceeded%s, because its interval lasts at most %s; "
+                       "lower it, or widen `during`",
+                       given, in_case, most);
+        return;
+    }
+    duration_format(until, sizeof(until), s->until_ns);
+    diagnostic_add(m, limit->at,
+                   "a limit of %s cannot be exceeded%s, because the run lasts at most %s (`until: "
+                   "%s` and the wait for open requests); lower it, or raise `until`",
+                   given, in_case, most, until);
 }
 
 void refuse_long_limits_of_file(const struct scenario *cases, struct diagnostics *m)
@@ -131,15 +159,8 @@ void refuse_long_limits_of_file(const struct scenario *cases, struct diagnostics
         note_case(&all, s);
     }
     ARRAY_EACH (limit, all.list) {
-        char given[32];
-        char most[32];
         if (!limit->can_fail) {
-            duration_format(given, sizeof(given), limit->limit_ns);
-            duration_format(most, sizeof(most), limit->most_ns);
-            diagnostic_add(m, limit->at,
-                           "a limit of %s cannot fail, because at most %s are measured; lower it, "
-                           "or measure for longer",
-                           given, most);
+            refuse(limit, m);
         }
     }
 }

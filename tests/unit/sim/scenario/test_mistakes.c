@@ -83,22 +83,27 @@ static void test_variable_that_nothing_uses_is_refused(void **state)
 static void test_limit_that_no_case_can_exceed_is_refused(void **state)
 {
     (void)state;
-#define TOO_LONG(limit, most)                                 \
-    "a limit of " limit " cannot fail, because at most " most \
-    " are measured; lower it, or measure "                    \
-    "for longer\n"
+#define TOO_LONG(limit, in_case)                                                                  \
+    "a limit of " limit " cannot be exceeded" in_case                                             \
+    ", because the run lasts at most 2m40s (`until: 10s` and the wait for open requests); lower " \
+    "it, or raise `until`\n"
 #define TEN "version: 2\nscenario: t\nmembers: 3\nuntil: 10s\n"
 #define FAULT(length)                                               \
     TEN "timeline: [{at: 1s, crash: n1, for: " length ", as: f}]\n" \
         "expect: [{during: f, time-without-leader: 3s}]\n"
     assert_mistakes(TEN "expect: [{at: end, time-without-leader: 500m}]\n",
-                    "t.yaml:5:41: " TOO_LONG("8h20m0s", "2m40s"));
+                    "t.yaml:5:41: " TOO_LONG("8h20m0s", ""));
     assert_accepted(TEN "expect: [{at: end, time-without-leader: 20s, latency: {max: 20s}}]\n");
     assert_mistakes(TEN "expect: [{at: end, latency: {max: 5m}}]\n",
-                    "t.yaml:5:35: " TOO_LONG("5m0s", "2m40s"));
+                    "t.yaml:5:35: " TOO_LONG("5m0s", ""));
     assert_mistakes(TEN "timeline: [{ctl: get a, expect: {took: <= 5m}}]\n",
-                    "t.yaml:5:40: " TOO_LONG("5m0s", "10s"));
-    assert_mistakes(FAULT("2s"), "t.yaml:6:43: " TOO_LONG("3s", "2s"));
+                    "t.yaml:5:40: " TOO_LONG("5m0s", ""));
+    assert_mistakes(FAULT("2s"), "t.yaml:6:43: a limit of 3s cannot be exceeded, because its "
+                                 "interval lasts at most 2s; lower it, or widen `during`\n");
+    assert_accepted(TEN "timeline: [{ctl: get a, expect: {took: <= 10s}}]\n");
+    assert_mistakes(TEN "timeline: [{ctl: get a, expect: {took: '<= ${most}'}}]\n"
+                        "vary: {net: {wan: {most: 1s}, lan: {most: 500m}}}\n",
+                    "t.yaml:5:40: " TOO_LONG("8h20m0s", " in the case lan"));
     assert_accepted(FAULT("'${down}'") "vary: {down: [2s, 5s]}\n");
 }
 

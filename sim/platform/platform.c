@@ -294,6 +294,12 @@ bool machine_disk_has_damaged(const struct machine *machine, const char *path)
            machine->platform->driver->disk_has_damaged(machine, path);
 }
 
+bool machine_disk_lost_first_write(const struct machine *machine, const char *path)
+{
+    return machine->platform->driver->disk_lost_first_write != NULL &&
+           machine->platform->driver->disk_lost_first_write(machine, path);
+}
+
 bool machine_disk_fault_is_idle(const struct machine *machine, uint32_t number)
 {
     return machine->platform->driver->disk_fault_is_idle != NULL &&

@@ -66,8 +66,9 @@ void member_note_end(const struct member *m, struct member_view *view)
     view->disk_was_full = totals.refusals != m->disk_refused;
     view->disk_is_damaged = view->on_damaged_disk || !machine_disk_is(m->host, DISK_IS_SOUND) ||
                             totals.losses != m->disk_losses;
-    view->db_is_damaged = machine_disk_has_damaged(
-        m->host, text_printf(m->cluster->journal->mem, "%s/member/snap/db", m->data));
+    const char *db = text_printf(m->cluster->journal->mem, "%s/member/snap/db", m->data);
+    view->db_is_damaged = machine_disk_has_damaged(m->host, db);
+    view->db_lost_first_write = machine_disk_lost_first_write(m->host, db);
     view->ended_as = earlier ? m->data_id : view->id;
 }
 

@@ -111,8 +111,9 @@ struct member_view {
     bool disk_has_failed;    /* a request of that process has failed, or has read wrong bytes */
     bool disk_is_damaged;    /* it may have lost or changed durable data */
     bool db_is_damaged;      /* it has done so to etcd's database file */
-    bool disk_was_full;      /* it has refused a write of that process for lack of space */
-    member_id_t ended_as;    /* `id`, or the ID of an earlier member whose data the machine had */
+    bool db_lost_first_write; /* a power failure has dropped or torn the first write to it */
+    bool disk_was_full;       /* it has refused a write of that process for lack of space */
+    member_id_t ended_as;     /* `id`, or the ID of an earlier member whose data the machine had */
     /* Its disk and links, as of the last cluster_survey. platform.h explains the qualities. */
     bool disk_is_working;
     bool disk_is_sound;

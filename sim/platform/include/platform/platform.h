@@ -401,6 +401,8 @@ bool machine_disk_is(const struct machine *machine, enum disk_quality quality);
 struct disk_totals machine_disk_totals(const struct machine *machine);
 /* True if a fault has ever changed bytes of this file, or has lost a write to it after its sync. */
 bool machine_disk_has_damaged(const struct machine *machine, const char *path);
+/* True if a power failure has dropped or torn the first write to this file. */
+bool machine_disk_lost_first_write(const struct machine *machine, const char *path);
 /* True if all bytes of the file are durable, even if its name is not. Only in the simulator. */
 bool machine_disk_has_synced(const struct machine *machine, const char *path);
 /* True if a power failure now would keep these bytes. Only in the simulator. */

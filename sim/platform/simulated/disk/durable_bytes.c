@@ -153,6 +153,12 @@ bool disk_has_damaged(const struct disk *disk, const char *path)
     return file != NULL && file->was_damaged;
 }
 
+bool disk_lost_first_write(const struct disk *disk, const char *path)
+{
+    const struct inode *file = names_find(disk, path);
+    return file != NULL && file->lost_first_write;
+}
+
 bool disk_works(const struct disk *disk)
 {
     list_each (it, &disk->faults) {

@@ -122,6 +122,7 @@ void inode_apply(struct inode *file, const struct pending *p)
 {
     switch (p->change) {
     case CHANGE_WRITE:
+        file->has_durable_write = true;
         if (p->misdirected != 0) {
             damage_misdirect(file, p);
         } else {

@@ -140,7 +140,9 @@ struct inode {
     /* damaged ranges in the order in which they arose; where two overlap, reads return the later
      * one */
     struct list damages;
-    bool was_damaged; /* see disk_has_damaged */
+    bool was_damaged;       /* see disk_has_damaged */
+    bool has_durable_write; /* one of its writes has become durable as a whole */
+    bool lost_first_write;  /* see disk_lost_first_write */
     /* The following fields belong to directories. The entries are sorted by name. */
     struct entry **entries;
     size_t entry_count;

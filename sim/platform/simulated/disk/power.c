@@ -125,6 +125,7 @@ static void decide(struct inode *file, const struct pending *p, const struct dis
     }
     disk->counts.false_syncs_lost += p->false_sync != 0;
     file->was_damaged |= p->false_sync != 0;
+    file->lost_first_write |= p->change == CHANGE_WRITE && !file->has_durable_write;
     if (fate < drop) {
         disk->counts.writes_dropped++;
     } else if (fate < tears) {

@@ -278,6 +278,7 @@ static void settle_write(const struct file_outcome *o, const struct pending *p, 
     }
     counts->false_syncs_lost += p->false_sync != 0;
     o->file->was_damaged |= p->false_sync != 0;
+    o->file->lost_first_write |= !o->file->has_durable_write;
     if (fate_of(o, p, index) == FATE_TRASHED) {
         struct rng draw = draw_for(o->failure, ~p->key);
         power_tear(o->file, p, &draw, true);

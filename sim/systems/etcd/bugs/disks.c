@@ -50,6 +50,21 @@ static bool cannot_open_database(const char *words)
     return mentions(words, "failed to open database") || mentions(words, "cannot open database");
 }
 
+/* A process that crashes before the first fsync of the database leaves its pages in the cache. The
+ * next process opens them, and they stay unsynced until its first commit. A member that has taken
+ * part in Raft may have a newer file, from a snapshot or a defragmentation. */
+static bool lost_cached_first_pages(const struct journal *journal, const struct member_view *m,
+                                    const struct incident *outage)
+{
+    bool has_crashed_early = false;
+    ARRAY_EACH (it, *journal->incidents) {
+        has_crashed_early |= it->kind == INCIDENT_PROCESS && it->member == m->index &&
+                             it->to_ns < outage->from_ns &&
+                             !has_opened_database(journal, m->index, it->to_ns);
+    }
+    return has_crashed_early && m->db_lost_first_write && !m->ever_booted;
+}
+
 static struct bug_match torn_first_pages(const struct bug *bug, struct journal *journal,
                                          const struct symptom *s)
 {
@@ -60,10 +75,11 @@ static struct bug_match torn_first_pages(const struct bug *bug, struct journal *
     const struct incident *outage = incident_during(journal->incidents, INCIDENT_POWER_OFF,
                                                     m->index, INT64_MIN, s->process->from_ns);
     bool fits = is_in_database && outage != NULL && !m->db_is_damaged && !m->disk_has_failed &&
-                !m->copied && !has_opened_database(journal, m->index, outage->from_ns);
-    return fits ? match_exit(
-                      bug, journal, s,
-                      "cannot read its database, and lost power before it had first opened that")
+                !m->copied &&
+                (!has_opened_database(journal, m->index, outage->from_ns) ||
+                 lost_cached_first_pages(journal, m, outage));
+    return fits ? match_exit(bug, journal, s,
+                             "cannot read its database, and lost power while it created that")
                 : NO_MATCH;
 }
 
@@ -331,7 +347,8 @@ static const struct bug rows[] = {
      .what = "a member that loses power while it creates its database never starts again",
      .scenario = "etcd-new-database-torn",
      .evidence = "the member exits within bbolt or cannot open its database, and has lost power "
-                 "before it first opened that",
+                 "before it first opened that; or it has crashed that early, has never taken part "
+                 "in Raft, and a later power failure has torn the first write to the database",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = torn_first_pages, .rank = 5})},
     {.name = "read-error-called-invalid-database",
      .what = "if a read of the database fails at startup, the member panics with \"invalid "

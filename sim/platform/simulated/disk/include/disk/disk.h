@@ -212,6 +212,8 @@ int disk_read_intact(const struct disk *disk, const char *path, uint64_t offset,
 bool disk_is_sound(const struct disk *disk);
 /* True if a fault has ever changed bytes of this file, or has lost a write to it after its sync. */
 bool disk_has_damaged(const struct disk *disk, const char *path);
+/* True if a power failure has dropped or torn the first write to this file. */
+bool disk_lost_first_write(const struct disk *disk, const char *path);
 /* False if all requests are stalled, or if all writes or all syncs fail until a fault ends. */
 bool disk_works(const struct disk *disk);
 /* True if no fault is in force, no bytes are damaged, no data depends on a false sync, and the disk

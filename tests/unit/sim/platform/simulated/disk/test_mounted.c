@@ -320,9 +320,36 @@ static void test_a_crash_ends_an_append_only_between_pages(void **state)
     assert_int_equal(outcomes, 3);
 }
 
+static void expect_lost_first_write(struct fixture *f)
+{
+    struct disk_handle *fresh = open_file(f, "fresh");
+    struct disk_handle *old = synced_file(f, "first");
+    assert_int_equal(write_at(f, fresh, 0, "first", 5), 0);
+    assert_int_equal(write_at(f, old, 0, "later", 5), 0);
+    assert_false(disk_lost_first_write(f->disk, "fresh"));
+    fate(f, 1000000, 0, 0);
+    power_cycle(f);
+    expect_durable(f, "log", "first");
+    assert_true(disk_lost_first_write(f->disk, "fresh"));
+    assert_false(disk_lost_first_write(f->disk, "log"));
+}
+
+static void test_a_lost_first_write_is_told_from_a_lost_later_one(void **state)
+{
+    expect_lost_first_write(*state);
+}
+
+static void test_a_lost_first_write_is_told_from_a_lost_later_one_on_ext4(void **state)
+{
+    mount(*state, FILE_SYSTEM_EXT4);
+    expect_lost_first_write(*state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        CASE(test_a_lost_first_write_is_told_from_a_lost_later_one),
+        CASE(test_a_lost_first_write_is_told_from_a_lost_later_one_on_ext4),
         CASE(test_each_sector_has_a_content_that_it_had_since_its_sync),
         CASE(test_random_power_failures_keep_drop_reorder_and_tear),
         CASE(test_an_append_is_lost_with_an_earlier_name),

@@ -410,6 +410,37 @@ KNOWN(new_database_is_torn, "new-database-torn", "3.5.30")
     exits("panic: failed to open database (error: invalid database)");
 }
 
+static void loses_power_after_opening(bool crashed_early, bool lost_first_write, bool booted)
+{
+    if (crashed_early) {
+        at(now + MS_NS);
+        restarts(0);
+    }
+    at(now + MS_NS);
+    logs(0, "opened backend db", "");
+    at(now + MS_NS);
+    suffers(0, SILENCES_HOST, now + MS_NS);
+    restarts(0);
+    journal->members[0].db_lost_first_write = lost_first_write;
+    journal->members[0].ever_booted = booted;
+    exits("panic: failed to open database (error: invalid database)");
+}
+
+KNOWN(cached_database_is_torn_in_its_first_write, "new-database-torn", "3.5.30")
+{
+    loses_power_after_opening(true, !wrong, false);
+}
+
+KNOWN(cached_database_is_torn_after_an_early_crash, "new-database-torn", "3.5.30")
+{
+    loses_power_after_opening(!wrong, true, false);
+}
+
+KNOWN(cached_database_is_torn_before_raft_runs, "new-database-torn", "3.5.30")
+{
+    loses_power_after_opening(true, true, wrong);
+}
+
 KNOWN(defragmentation_fails, "failed-defragmentation-panics", "3.5.16")
 {
     journal->members[0].disk_has_failed = true;
@@ -466,6 +497,9 @@ int main(void)
         cmocka_unit_test(test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7),
         cmocka_unit_test(test_read_error_is_called_an_invalid_database),
         cmocka_unit_test(test_new_database_is_torn),
+        cmocka_unit_test(test_cached_database_is_torn_in_its_first_write),
+        cmocka_unit_test(test_cached_database_is_torn_after_an_early_crash),
+        cmocka_unit_test(test_cached_database_is_torn_before_raft_runs),
         cmocka_unit_test(test_defragmentation_fails),
         cmocka_unit_test(test_log_is_lost),
         cmocka_unit_test(test_database_is_damaged),

@@ -22,7 +22,7 @@ class Instances(Case):
                              "when: leaders(w.1) == 0 and leaders(w.2) == 1, within: 1m", "heal: ",
                              "when: leaders(w) == 2, within: 1m", "pause: w.2, for: 100ms, as: pause",
                              "after: pause.end, power-off: w.2, for: 100ms", "when: leaders(w) == 2, within: 1m",
-                             more="settle: 2m")
+                             more="settle: 2m\nexpect: [{at: end, most-leaders: 2}]")
         self.assertEqual(self.lines(file, "w=./reach.sh", "--on", "quorated"),
                          {"w.1": ["reaches 1", "reaches", "reaches 1"], "w.2": ["reaches 1", "reaches 1"]})
         self.assertRegex(self.quorate("replay", "--db", "r.db", "--kinds", "request"), r"w\.2 +request +to n1: /version")

@@ -12,6 +12,7 @@ import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from simulated.applications.runs import Case
+from support.case import UNDECIDED
 
 PATIENT = "--command-timeout=60s"
 PUT = f"ctl: put a 1 {PATIENT}, expect: ok"
@@ -61,7 +62,7 @@ class Namespaces(Case):
         self.assertIn("10.0.0.2:2380", log)
         # After a timeout, etcd logs the source of its own connection, whose port is none of the scenario's.
         self.assertNotRegex(log, r"127\.0\.0\.2:\d+\b(?!->)")
-        self.quorate("run", write(self, "link: n1 -> n1, clients: true, duplicate: 1%", more="tls: true"), "--on", "etcd", "--",
+        self.quorate("run", write(self, "link: clients <-> n1, duplicate: 1%", more="tls: true"), "--on", "etcd", "--",
                      "etcdctl", "endpoint", "status", "--cluster", PATIENT, "--dial-timeout=60s")
 
     def test_a_fault_of_the_clients_spares_the_links_between_members(self):
@@ -69,7 +70,7 @@ class Namespaces(Case):
                      f"{PUT}, via: n1", members=2)
         self.assertIn("hits clients -> n2", self.quorate("run", file, "--on", "quorated"))
 
-    def test_random_rejections_get_namespaces_in_version_1(self):
+    def test_random_rejections_get_namespaces_without_tcp_backoff(self):
         file = write(self, members=3, more="machines: {tcp-backoff: false}\nnemesis: {link: {mean-every: 50ms, for: 10ms, reject: true}}\nuntil: 1s")
         self.assertIn("loss 100%, reject", self.quorate("run", file, "--on", "quorated", "--story"))
 
@@ -111,12 +112,14 @@ class Proxy(Case):
                   "connections: existing", "reject: true")
         said = self.confined(write(self, *(f"link: n1 -> n2, {fault}" for fault in faults), members=2), code=2)
         self.assertEqual(said.count("needs network namespaces"), len(faults), said)
-        said = self.confined(write(self, more="nemesis: {link: {mean-every: 100ms, loss: 5%}}\nuntil: 300ms"))
-        self.assertRegex(said, r"not drawn +packet-level faults \(network namespaces are refused\)")
+        for waiver, code, label in ("", UNDECIDED, "left out"), (", optional: true", 0, "not drawn"):
+            file = write(self, more=f"nemesis: {{link: {{mean-every: 100ms, loss: 5%}}{waiver}}}\nuntil: 300ms")
+            self.assertRegex(self.confined(file, code=code), label + r" +packet-level faults \(network namespaces are refused\)")
 
     def test_random_delays_stay_when_the_firewall_rules_beside_them_go(self):
         link = "mean-every: 50ms, for: 10ms, delay: 1ms..2ms, connections: existing, reject: true"
-        said = self.confined(write(self, members=3, more=f"nemesis: {{link: {{{link}}}}}\nuntil: 1s"), "--story")
+        file = write(self, members=3, more=f"nemesis: {{link: {{{link}}}, optional: true}}\nuntil: 1s")
+        said = self.confined(file, "--story")
         self.assertRegex(said, r"link .*, delay")
         self.assertNotIn("existing connections", said)
 

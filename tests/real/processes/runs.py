@@ -15,7 +15,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import QUORATE, BaseCase
+from support.case import QUORATE, UNDECIDED, BaseCase
 
 PATIENT = "--command-timeout=60s"
 
@@ -59,10 +59,11 @@ class Commands(Case):
         file = self.scenario("power-off: n1", "disk: {member: n1, stall: true}")
         said = self.quorate("run", file, "--on", "quorated", code=2, preexec_fn=forbid_seccomp)
         self.assertRegex(said, r"own.yaml:8:\d+: disk faults need seccomp .*\n.*own.yaml:9:\d+: disk faults")
-        file = self.scenario(f"ctl: put a 1 {PATIENT}, expect: ok", "crash: n1, for: 100ms",
-                             head="nemesis: {power-off: {mean-every: 100ms}}\nuntil: 1s")
-        said = self.quorate("run", file, "--on", "quorated", preexec_fn=forbid_seccomp)
-        self.assertRegex(said, r"not drawn +power-off \(seccomp is forbidden\)")
+        for waiver, code, label in ("", UNDECIDED, "left out"), (", optional: true", 0, "not drawn"):
+            file = self.scenario(f"ctl: put a 1 {PATIENT}, expect: ok", "crash: n1, for: 100ms",
+                                 head=f"nemesis: {{power-off: {{mean-every: 100ms}}{waiver}}}\nuntil: 1s")
+            said = self.quorate("run", file, "--on", "quorated", code=code, preexec_fn=forbid_seccomp)
+            self.assertRegex(said, label + r" +power-off \(seccomp is forbidden\)")
 
     def test_a_known_bug_of_etcd_does_not_hide_another(self):
         """Both bugs are in 3.4.23 and 3.5.16."""
@@ -120,7 +121,8 @@ class Commands(Case):
         with socket.create_server(("127.0.0.1", 0)) as other:
             address = f"127.0.0.1:{other.getsockname()[1]}"
             file = self.scenario(f'ctl: "member add n2 --learner --peer-urls http://{address} {PATIENT}"',
-                                 f'ctl: "get a --endpoints={address} --command-timeout=500ms", expect: {{exit: 1}}',
+                                 f'ctl: "get a --endpoints={address} --command-timeout=500ms", '
+                                 "expect: {exit: 1, error: deadline exceeded}",
                                  f'ctl: member list {PATIENT}, expect: {{contains: "{address}"}}')
             self.quorate("run", file, "--on", "quorated,etcd")
             other.setblocking(False)
@@ -164,7 +166,8 @@ class Commands(Case):
         typed = f"ctl put a 1 {PATIENT}\ncrash n9\npause n1, for: 100ms\nheal\nsave saved.yaml\n"
         said = self.quorate("run", self.scenario(), "--on", "quorated", "--interactive", input=typed)
         self.assertIn('unknown member "n9"', said)
-        self.assertRegex(self.quorate("run", "saved.yaml"), r"(?s)put a 1 \S+ +ok.*pause")
+        self.assertIn("\non: quorated\n", self.read("saved.yaml"))
+        self.assertRegex(self.quorate("run", "saved.yaml", "--on", "sim"), r"(?s)put a 1 \S+ +ok.*pause")
 
     def starve(self, typed):
         """Stops the runner for a while, then types the lines. Returns the exit code and the output."""

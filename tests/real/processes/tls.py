@@ -6,11 +6,17 @@ import unittest
 from failures import assert_fails
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from simulated.tls.runs import CLIENT_USER, RELOADER, WATCHER, Case
+from simulated.tls.runs import CLIENT_USER, RELOADER, WATCHER, Case as SimulatedCase
 from support.case import QUORATE
 
 PATIENT = "--command-timeout=60s"
 UNANSWERED = "expect: {outcome: unknown}"
+
+
+class Case(SimulatedCase):
+    def scenario(self, *steps, **keys):
+        """On real processes, the built-in clients use TLS too."""
+        return super().scenario(*steps, tls="true", **keys)
 
 
 class Clients(Case):

@@ -347,7 +347,8 @@ def main(side=Side):
     seed = int(sys.argv[2]) if len(sys.argv) > 2 else 1
     count = int(sys.argv[3]) if len(sys.argv) > 3 else 3000
     with cluster.Cluster("etcd") as theirs, cluster.Cluster(sys.argv[1], on_disk=False) as ours:
-        run = Run([side(machine, "m0", FLAGS) for machine in (theirs, ours)], seed)
+        # Debian's etcd is older than the rules of --auth-strict, which permissions.py tests.
+        run = Run([side(theirs, "m0", FLAGS), side(ours, "m0", [*FLAGS, "--auth-strict=false"])], seed)
         run.go(count)
         ours.kill("m0", 15)
         broken = ours.broken_promises()

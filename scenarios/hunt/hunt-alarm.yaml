@@ -15,7 +15,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 4%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - {at: alarm}
 avoid: known-bugs
 audit: one-voter

@@ -13,8 +13,8 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 25%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
-  - {when: 'printed(n1, "sending database snapshot to client")', optional: true}
+  - {at: failpoint}
+  - printed(n1, "sending database snapshot to client")
 avoid: known-bugs
 audit: one-voter
 gc: rare

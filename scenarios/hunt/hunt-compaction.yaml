@@ -17,8 +17,8 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 8%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
-  - {after: 1s, when: 'printed(n1, "compact tree index")', optional: true}
+  - {at: failpoint}
+  - {after: 1s, when: 'printed(n1, "compact tree index")'}
 avoid: known-bugs
 audit: one-voter
 gc: rare

@@ -18,7 +18,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1400ms, chance: 0.5%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - printed(all, "ready to downgrade")
 avoid: known-bugs
 audit: one-voter

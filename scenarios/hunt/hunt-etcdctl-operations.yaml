@@ -13,7 +13,6 @@ apps:
   mirror: {tool: etcdctl, commands: make-mirror}
   keys: {tool: etcdctl, commands: [put, del, txn]}
 nemesis:
-  optional: true
   crash: {mean-every: 6s, for: 10ms..2s, hits: members, kinds: [once, call]}
   pause: {mean-every: 8s, for: 100ms..3s, hits: members}
   partition: {mean-every: 8s, for: 100ms..3s}

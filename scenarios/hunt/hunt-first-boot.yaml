@@ -14,7 +14,7 @@ timeline:
 nemesis:
   failpoints: {once: 0s..600ms, chance: 0.3%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, when: not joined(all), optional: true}
+  - {at: failpoint, when: not joined(all)}
 avoid: known-bugs
 audit: one-voter
 gc: rare

@@ -16,7 +16,7 @@ timeline:
 nemesis:
   failpoints: {once: 1550ms..2s, chance: 0.3%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, after: 700ms, when: election(n1) and running(n3), optional: true}
+  - {at: failpoint, after: 700ms, when: election(n1) and running(n3)}
 avoid: known-bugs
 audit: one-voter
 gc: rare

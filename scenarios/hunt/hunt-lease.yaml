@@ -20,7 +20,7 @@ timeline:
 nemesis:
   failpoints: {once: "${once}", chance: 4%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - {at: revocation}
 avoid: known-bugs
 audit: one-voter

@@ -20,7 +20,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 6%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - {after: 1s, when: 'printed(n1, "triggering snapshot")'}
 avoid: known-bugs
 audit: one-voter

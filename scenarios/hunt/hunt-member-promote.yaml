@@ -15,7 +15,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 2%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - voters == 3
 avoid: known-bugs
 audit: one-voter

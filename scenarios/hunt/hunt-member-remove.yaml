@@ -14,7 +14,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 1%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - voters == 2
 avoid: known-bugs
 audit: one-voter

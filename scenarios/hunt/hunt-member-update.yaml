@@ -14,7 +14,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 2%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - {after: 1s, when: 'printed(all, "updated member")'}
 avoid: known-bugs
 audit: one-voter

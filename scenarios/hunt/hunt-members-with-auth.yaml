@@ -20,7 +20,7 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 0.5%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
+  - {at: failpoint}
   - printed(n1, "enabled authentication") and voters == 3
 avoid: known-bugs
 audit: one-voter

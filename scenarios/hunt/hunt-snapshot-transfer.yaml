@@ -23,8 +23,8 @@ timeline:
 nemesis:
   failpoints: {once: 1500ms..2200ms, chance: 1%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
-  - {after: 1480ms, when: 'printed(n3, "receiving database snapshot")', optional: true}
+  - {at: failpoint}
+  - {after: 1480ms, when: 'printed(n3, "receiving database snapshot")'}
 avoid: known-bugs
 audit: one-voter
 gc: rare

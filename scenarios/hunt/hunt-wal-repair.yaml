@@ -16,8 +16,8 @@ timeline:
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 0.4%, for: 10ms..500ms}
 reaches:
-  - {at: failpoint, optional: true}
-  - {when: 'printed(n1, "repairing")', optional: true}
+  - {at: failpoint}
+  - printed(n1, "repairing")
 avoid: known-bugs
 audit: one-voter
 gc: rare

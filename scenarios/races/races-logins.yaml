@@ -20,7 +20,7 @@ nemesis:
 reaches:
   - {at: failpoint}
   - printed(all, "enabled authentication")
-  - {when: 'printed(n3, "applied snapshot")', optional: true}
+  - printed(n3, "applied snapshot")
 avoid: known-bugs
 audit: one-voter
 gc: rare

@@ -30,8 +30,8 @@ nemesis:
   failpoints: {conflicts: 50%}
 reaches:
   - {at: failpoint}
-  - {before: 1900ms, when: 'printed(n3, "applying snapshot")', optional: true}
-  - {after: 1900ms, when: 'printed(n3, "applying snapshot")', optional: true}
+  - {before: 1900ms, when: 'printed(n3, "applying snapshot")'}
+  - {after: 1900ms, when: 'printed(n3, "applying snapshot")'}
 avoid: known-bugs
 audit: one-voter
 gc: rare

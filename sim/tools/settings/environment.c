@@ -300,11 +300,15 @@ static bool is_auxiliary(struct settings *s, const char *name)
 /* Reports a variable that etcd does not take for a flag. */
 static void note_other(struct settings *s, const struct setting *variable)
 {
+    static const char *const of_go[] = {"GOGC", "GOMEMLIMIT", "GODEBUG"};
     const char *flag = settings_intended_flag(s->mem, variable->name);
     s->path = variable->path;
     if (flag != NULL) {
         settings_note_gap(s, variable->line, "%s is left out: etcd reads %s only from %s",
                           variable->name, flag, variable_of(s, flag));
+    } else if (s->needs_start && text_is_among(variable->name, of_go, COUNT(of_go))) {
+        settings_note_gap(s, variable->line, "%s is left out: it is no flag; move it to --env",
+                          variable->name);
     } else if (s->needs_start) {
         buf_printf(&s->notes, "%s:%zu: %s is left out: it is no setting of etcd\n", s->path,
                    variable->line, variable->name);

@@ -112,7 +112,11 @@ class Omissions(Case):
             with self.subTest(text):
                 self.assertIn(f"did not reach the members: {part}; correct them", self.run_with(text, UNDECIDED))
 
-    def test_variables_of_other_programs_and_of_go_are_only_listed(self):
+    def test_a_variable_that_changes_the_garbage_collector_has_to_reach_the_members(self):
+        self.assertIn("GOGC is left out: it is no flag; move it to --env",
+                      self.run_with("ETCD_SNAPSHOT_COUNT=100\nGOGC=10", UNDECIDED))
+
+    def test_variables_that_change_no_run_are_only_listed(self):
         said = self.run_with("ETCD_SNAPSHOT_COUNT=100\nCERT_NAME=a\nGOMAXPROCS=2", 0)
         for name in "CERT_NAME", "GOMAXPROCS":
             self.assertIn(f"{name} is left out: it is no setting of etcd", said)

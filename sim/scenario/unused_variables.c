@@ -1,5 +1,4 @@
-/* Refuses cases of `vary` that test the same, because nothing uses the values in which they differ.
- */
+/* Refuses values of `vary` that nothing uses, and cases that differ only in their descriptions. */
 #include "base/text.h"
 #include "expand.h"
 #include "map_edits.h"
@@ -103,12 +102,32 @@ static void check_table(const struct tree *root, const struct tree *variable,
     }
 }
 
+/* Returns true if the file does not mention a column at all, not even in its description. */
+static bool refuse_unmentioned_column(const struct tree *root, const struct tree *variable,
+                                      const struct tree *row, struct diagnostics *m)
+{
+    for (size_t i = 0; i < row->count; i++) {
+        const char *name = row->keys[i]->text;
+        if (strcmp(name, variable->text) != 0 &&
+            !has_use(root, name, text_printf(m->mem, "${%s}", name))) {
+            diagnostic_add(
+                m, row->keys[i]->at,
+                "nothing uses \"%s\"; write \"${%s}\" where the value belongs, or remove it", name,
+                name);
+            return true;
+        }
+    }
+    return false;
+}
+
 void refuse_unused_variables(const struct parsed_file *file, struct diagnostics *m)
 {
     const struct tree *vary = tree_get(file->root, "vary");
     for (size_t i = 0; vary != NULL && i < vary->count; i++) {
         const struct tree *cases = file->vary->tables[i].cases;
-        if (cases->count > 1 && !is_used(file->root, vary->keys[i]->text, m->mem)) {
+        if (cases->count > 1 &&
+            !refuse_unmentioned_column(file->root, vary->keys[i], cases->items[0], m) &&
+            !is_used(file->root, vary->keys[i]->text, m->mem)) {
             check_table(file->root, vary->keys[i], cases, m);
         }
     }

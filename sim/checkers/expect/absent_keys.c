@@ -108,13 +108,11 @@ static void check_read(struct writes *writes, const struct step *step, const str
     pb_free(mem, (void *)response);
 }
 
-/* The recording of a run that has passed lacks the other cases of its file. */
 static bool sees_all_writers(const struct journal *journal)
 {
     const struct scenario *s = journal->s;
-    const bool is_recorded_pass = s->from.given && s->from.fails == NULL;
     return (journal->system->lacks & NEEDS_ETCD_API) == 0 && !has_other_clients(journal) &&
-           s->app_count == 0 && !s->data.given && !is_recorded_pass;
+           s->app_count == 0 && !s->data.given;
 }
 
 static bool expects_no_key(const struct step *step)

@@ -291,33 +291,38 @@ static void check_each_application(struct figure_checking *j, const struct figur
     }
 }
 
-/* True if the run has faults and clients, and all requests of those had ended before the first. */
-static bool has_clients_only_before_faults(const struct journal *journal)
+/* True if the run has faults, and the group has sent requests that had all ended before the first.
+ * GROUP_EACH stands for all clients together. */
+static bool has_requests_only_before_faults(const struct journal *journal, size_t group)
 {
     const int64_t fault_ns = journal_first_fault_ns(journal);
     bool has_requests = false;
     ARRAY_EACH (op, journal->ops) {
-        if (op->key != NULL && !op->settling) {
+        if (op->key != NULL && !op->settling &&
+            (group == GROUP_EACH || request_group(journal, op) == group)) {
             if (op->return_ns == NEVER_NS || op->return_ns >= fault_ns) {
                 return false;
             }
             has_requests = true;
         }
     }
-    return has_requests && fault_ns != INT64_MAX && !journal_has_applications(journal);
+    return has_requests && fault_ns != INT64_MAX;
 }
 
 static void check_clients_met_faults(struct figure_checking *j, const struct figure_expect *e)
 {
-    if (e->kind != FIGURE_SERVED || j->during != NULL || j->journal->cut_short ||
-        !has_clients_only_before_faults(j->journal)) {
+    const bool is_about_requests = e->kind == FIGURE_SERVED || e->kind == FIGURE_LATENCY_P50 ||
+                                   e->kind == FIGURE_LATENCY_P99 || e->kind == FIGURE_LATENCY_MAX;
+    if (!is_about_requests || j->during != NULL || j->journal->cut_short ||
+        !has_requests_only_before_faults(j->journal, e->group)) {
         return;
     }
-    const char *text = "percentage served at the end cannot be checked: the clients had stopped "
-                       "before the first fault\n"
-                       "Let them run longer, or name the time that you mean with `during`.";
+    struct buf text = {.mem = j->journal->mem};
+    begin_text(j, subject_of(j->journal, e->kind, e->group), &text);
+    buf_add_str(&text, " cannot be checked: the clients had stopped before the first fault\n"
+                       "Let them run longer, or name the time that you mean with `during`.");
     rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
-                (struct breach){.at = e->compare.at, .text = text});
+                (struct breach){.at = e->compare.at, .text = buf_cstr(&text)});
 }
 
 static void check_one(struct figure_checking *j, const struct figure_expect *e)

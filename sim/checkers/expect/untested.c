@@ -1,6 +1,7 @@
 /* Finds expectations and steps that a run has not put to the test. */
 #include "base/macros.h"
 #include "base/text.h"
+#include "figures/figures.h"
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "journal/endpoints.h"
@@ -210,8 +211,7 @@ static void check_skipped(struct journal *journal)
 static bool has_sent(const struct journal *journal, size_t group)
 {
     ARRAY_EACH (op, journal->ops) {
-        if (op->key != NULL && !op->settling &&
-            (op->load ? op->group : journal->s->load_count + op->service) == group) {
+        if (op->key != NULL && !op->settling && request_group(journal, op) == group) {
             return true;
         }
     }
@@ -277,7 +277,8 @@ void check_untested(const struct facts *facts)
         }
     }
     /* `shrink` may have removed the writes and requests of a recorded run. */
-    if (!journal->cut_short && !s->from.given && journal->failures.count == 0) {
+    if (!journal->cut_short && !recording_is_exempt(journal, RULE_EXPECT_TESTED) &&
+        journal->failures.count == 0) {
         check_absent_keys(journal);
         check_silent_clients(journal);
     }

@@ -70,8 +70,6 @@ void figure_add_percentile(struct measuring *m, enum figure_kind kind, size_t gr
 struct bounds percentile_bounds(const struct measuring *m, enum figure_kind kind,
                                 const struct durations *d);
 /* requests.c */
-/* Returns the group of a request's client; GROUP_CLUSTER for a command. */
-size_t request_group(const struct journal *journal, const struct op *op);
 /* False if the request is open. */
 bool request_ended(const struct journal *journal, const struct op *op);
 /* Returns when the request has ended, at the latest journal_observed_ns. */

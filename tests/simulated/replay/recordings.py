@@ -199,6 +199,10 @@ class Verdicts(Case):
         self.quorate("record", file, "--case=skip", "-o", "skip.yaml")
         self.quorate("run", "skip.yaml")
 
+    def test_an_absent_key_that_nothing_writes(self):
+        self.scenario(THREE, "{ctl: put a 1}, {ctl: get b, expect: empty}")
+        self.check_verdict(UNDECIDED)
+
     def test_a_condition_that_never_comes_true(self):
         self.scenario(THREE, "{ctl: put a 1}, {crash: n3}, {when: running(n3), within: 1s}")
         self.assertEqual([step.get("strict") for step in self.check_verdict(UNMET)], [None, "true"])

@@ -81,6 +81,7 @@
 
 struct failure_origin;
 struct journal;
+struct op;
 struct figure_expect;
 struct json;
 
@@ -152,6 +153,8 @@ const struct figure *figures_find(const struct figures *figures, enum figure_kin
                                   size_t group);
 /* True if the clients of the group send what the figure is made of. */
 bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group);
+/* Returns the group of a request's client; GROUP_CLUSTER for a command. */
+size_t request_group(const struct journal *journal, const struct op *op);
 /* True if the figure of an interval that ends at `to_ns` also covers the phases after the timeline,
  * because it is about safety. */
 bool figure_covers_rest_of_run(const struct journal *journal, enum figure_kind kind, int64_t to_ns);

@@ -15,7 +15,7 @@ timeline:
       - Alarm: {action: DEACTIVATE, memberID: 7, alarm: NOSPACE}
       - Put: {key: b, value: x}   # after a write, a restart does not apply the alarms again
   - {after: 300ms, stop: n2, for: 100ms}
-  - {at: 4s, via: n1, calls: [{Put: {key: a, value: x}}]}
+  - {at: 4s, via: n1, calls: [{Put: {key: a, value: x}}], optional: true}
   - {after: 300ms, via: n1, calls: [{Alarm: {action: DEACTIVATE, memberID: 7, alarm: CORRUPT}}]}
   - {after: 300ms, ctl: get a, via: n2}
 settle: 6s

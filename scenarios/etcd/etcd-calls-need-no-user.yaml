@@ -9,4 +9,4 @@ timeline:
   - {at: 0s, ctl: user add root:secret}
   - {ctl: auth enable}
   - {after: 300ms, ctl: put a 1 --user root:secret}
-  - {calls: [{Compact: {revision: 2}}]}
+  - {calls: [{Compact: {revision: 2}}], optional: true}

@@ -6,4 +6,4 @@ about: |
 members: [n1]
 timeline:
   - {at: 0s, ctl: role add app}
-  - {calls: [{RoleGrantPermission: {name: app, perm: {key: b, range_end: a}}}]}
+  - {calls: [{RoleGrantPermission: {name: app, perm: {key: b, range_end: a}}}], optional: true}

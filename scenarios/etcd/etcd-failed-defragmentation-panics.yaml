@@ -8,6 +8,6 @@ members: 1
 timeline:
   - {at: 0s, ctl: put a 1}
   - {at: 500ms, disk: {member: n1, fail: {op: open, count: 1, error: no-space}}, for: 500ms}
-  - {at: 600ms, calls: [{Defragment: {}}]}
+  - {at: 600ms, calls: [{Defragment: {}}], optional: true}
   - {at: 1500ms, ctl: put b 1}
 until: 2s

@@ -10,4 +10,4 @@ timeline:
   - {ctl: user add ann:secret}
   - {calls: [{LeaseGrant: {ID: 7, TTL: 99}}, {Put: {key: hidden, lease: 7}}]}
   - {ctl: auth enable}
-  - {after: 300ms, calls: [{LeaseTimeToLive: {ID: 7, keys: true}, user: "ann:secret"}]}
+  - {after: 300ms, calls: [{LeaseTimeToLive: {ID: 7, keys: true}, user: "ann:secret"}], optional: true}

@@ -6,5 +6,5 @@ about: |
 members: [n1]
 timeline:
   - {at: 0s, ctl: role add app}
-  - {calls: [{RoleGrantPermission: {name: app}}]}
+  - {calls: [{RoleGrantPermission: {name: app}}], optional: true}
   - {after: 1s}

@@ -8,4 +8,5 @@ members: [n1]
 flags: {quota-backend-bytes: 256KiB}
 timeline:
   - {at: 0s, ctl: put a small}
-  - {calls: [{Txn: {success: [{request_txn: {success: [{request_put: {key: a, value: {bytes: 300000}}}]}}]}}]}
+  - {calls: [{Txn: {success: [{request_txn: {success: [{request_put: {key: a, value: {bytes: 300000}}}]}}]}}],
+     optional: true}

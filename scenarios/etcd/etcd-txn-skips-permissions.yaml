@@ -20,7 +20,9 @@ timeline:
       - 300ms
       - {AuthEnable: {}}
   - if: way == nested
+    optional: true
     calls: [{Txn: {success: [{request_txn: {success: [{request_range: {key: a}}]}}]}, user: "app:pw"}]
   - if: way == prev-kv
+    optional: true
     calls: [{Txn: {success: [{request_put: {key: a, value: y, prev_kv: true}}]}, user: "app:pw"}]
   - {calls: [{AuthDisable: {}, user: "root:pw"}]}

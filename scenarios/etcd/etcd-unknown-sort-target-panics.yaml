@@ -6,5 +6,5 @@ about: |
 members: [n1]
 timeline:
   - {at: 0s, ctl: put a 1}
-  - {calls: [{Range: {key: a, sort_target: 5}}]}
+  - {calls: [{Range: {key: a, sort_target: 5}}], optional: true}
   - {after: 1s}

@@ -22,6 +22,6 @@ timeline:
   - {if: cure != disarm-only, compact: newest, expect: ok}
   - {if: cure == complete, after: 500ms, ctl: defrag --cluster, expect: ok}
   - {after: 500ms, ctl: alarm disarm, expect: ok}
-  - {after: 500ms, calls: {Put: {key: big, value: {bytes: 100000}}}}
+  - {after: 500ms, calls: {Put: {key: big, value: {bytes: 100000}}}, optional: true}   # may raise the alarm again
   - {if: cure == disarm-only, after: 500ms, ctl: put color green, expect: {error: database space exceeded}}
   - {if: cure == complete, after: 500ms, ctl: put color green, expect: ok}

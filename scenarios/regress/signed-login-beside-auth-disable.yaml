@@ -14,7 +14,7 @@ timeline:
       - {UserAdd: {name: ann, password: word}}
       - {AuthEnable: {}}
     expect: ok
-  - {at: 2s, calls: [{Authenticate: {name: ann, password: word}, times: 20, at-once: 20}]}
+  - {at: 2s, calls: [{Authenticate: {name: ann, password: word}, times: 20, at-once: 20}], optional: true}
   - at: 1500ms
     calls:
       - {AuthStatus: {}, user: "root:secret"}

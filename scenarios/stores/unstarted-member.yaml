@@ -9,6 +9,6 @@ probe: {put: 500ms, get: 500ms}
 timeline:
   # A store that needs the new quorum to commit this change lets the command time out.
   - {at: 3s, ctl: "member add n2 --peer-urls=http://10.0.0.2:2380"}
-  - {at: 14s, ctl: "member remove ${n2.id}"}
+  - {at: 14s, ctl: "member remove ${n2.id}", optional: true}   # refused during the stall
   - {at: 20s, start: n2}
 until: 28s

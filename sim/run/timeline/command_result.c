@@ -1,5 +1,6 @@
 /* What the command of a step has done to the cluster, according to its calls. */
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/text.h"
 #include "impl.h"
 #include "journal/call_parts.h"
@@ -191,11 +192,34 @@ static void keep_printed(struct timeline *t, const struct step_state *st, const 
     command_row(st)->printed = text.len > 0 ? buf_cstr(&text) : NULL;
 }
 
-static bool is_refused_without_fault(const struct timeline *t, const struct step_state *st)
+/* True if a random step has fired so far. A store also refuses requests in an outage, where etcd
+ * leaves their outcome open, so there any fault counts. */
+static bool may_be_refused(const struct timeline *t)
 {
-    const struct op *op = &t->journal->ops.items[st->record->op];
-    return op->outcome == LOAD_REFUSED && t->s->steps[st->index].action.ctl.script == NULL &&
-           journal_first_fault_ns(t->journal) > op->return_ns;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if (t->s->steps[i].drawn && t->steps[i].record->firings > 0) {
+            return true;
+        }
+    }
+    const bool is_store = (t->journal->system->lacks & NEEDS_ETCD_API) != 0;
+    ARRAY_EACH (fault, t->journal->faults) {
+        if (fault_harms(fault) && (is_store || fault->step == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A list of calls counts only if none of them has succeeded. A login that has timed out is no
+ * refusal. */
+static bool is_refused(struct timeline *t, const struct step_state *st, const char *error)
+{
+    if (command_calls(st->client).last == NULL) {
+        return load_outcome_of(slice_str(error)) == LOAD_REFUSED;
+    }
+    const bool is_list = t->s->steps[st->index].action.ctl.script != NULL;
+    return t->journal->ops.items[st->record->op].outcome == LOAD_REFUSED &&
+           !(is_list && tally_of(t, st->client).succeeded > 0);
 }
 
 /* Lists a written command that has sent no request or was refused, because later checks may rely on
@@ -220,9 +244,8 @@ static void note_unsent(struct timeline *t, const struct step_state *st, const c
         buf_printf(&why, "sent no request: %.*s", (int)strcspn(error, "\n"), error);
     } else if (strcmp(op->kind, "help") == 0) {
         buf_add_str(&why, "sent no request: it only prints help");
-    } else if (is_refused_without_fault(t, st) && error != NULL) {
-        buf_printf(&why,
-                   "was refused before any fault: %.*s; if that is intended, write `expect: error`",
+    } else if (error != NULL && is_refused(t, st, error) && !may_be_refused(t)) {
+        buf_printf(&why, "was refused: %.*s; if that is intended, write `expect: error`",
                    (int)strcspn(error, "\n"), error);
     }
     if (why.len > 0) {

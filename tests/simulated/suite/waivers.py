@@ -95,11 +95,26 @@ class Steps(GapsCase):
         refused = "timeline: [{at: 0s, ctl: put a 1}, {ctl: auth enable%s}]"
         self.assert_gap(refused % "", '"auth enable" never took effect')
         self.assert_passes(refused % ", expect: error")
+        self.assert_gap("timeline: [{at: 0s, calls: [AuthEnable: {}]}]", '"AuthEnable" never took effect')
+
+    def test_only_a_random_fault_explains_a_refused_command(self):
+        self.assert_gap("timeline: [{at: 0s, crash: follower, for: 1s}, {at: 2s, ctl: member add n4}]", "never took effect")
+        self.assert_passes("timeline: [{at: 2s, ctl: auth enable}]\nnemesis: {pause: {mean-every: 100ms, for: 10ms}}")
+
+    def test_a_login_may_time_out_in_an_outage(self):
+        self.assert_passes("timeline: [{at: 0s, ctl: 'user add root:pw'}, {ctl: user grant-role root root}, {ctl: auth enable},\n"
+                           "  {crash: followers, for: 8s}, {ctl: 'put a 1 --user root:pw'}]")
 
     def test_clients_that_stop_before_the_first_fault_do_not_meet_a_limit_on_served(self):
         keys = "load: {rate: 20/s, for: %s}\ntimeline: [{at: 2s, crash: follower, for: 1s}]\nuntil: 4s\nexpect: [{at: end, served: '>= 10%%'}]"
         self.assert_gap(keys % "1s", "the clients had stopped before the first fault")
         self.assert_passes(keys % "4s")
+
+    def test_a_probe_does_not_stand_in_for_a_group_that_has_stopped_before_the_first_fault(self):
+        keys = ("load: {rate: 20/s, for: 1s}\nprobe: {put: 100ms}\ntimeline: [{at: 2s, crash: follower, for: 1s}]\n"
+                "until: 4s\nexpect: [{at: end, latency: {%s: {max: 3s}}}]")
+        self.assert_gap(keys % "load-1", "the clients had stopped before the first fault")
+        self.assert_passes(keys % "probe-put")
 
     def test_an_optional_step_waives_no_other_step(self):
         self.assert_gap(NO_VICTIM % "" + "\n  - {at: 1200ms, crash: leader, for: 1s, optional: true}", "line 9: ")

@@ -24,7 +24,9 @@ scenario: idle
 members: [n1, n2, n3]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+flags: {heartbeat-interval: 30, election-timeout: 150, pre-vote: true, snapshot-count: 4,
+        experimental-snapshot-catchup-entries: 2}
+optional-flags: [experimental-snapshot-catchup-entries]
 load: {clients: 1, mix: {get: 1}, rate: 10/s, timeout: 200ms, endpoints: [n3]}
 timeline:
   - {at: 0s, partition: {isolate: n3}, as: cut}

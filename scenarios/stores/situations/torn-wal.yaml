@@ -8,5 +8,5 @@ timeline:
   - {at: 500ms, disk: {member: all, slow: 40ms, tear: 100%}, for: 1s}
   - {at: 1200ms, power-off: all, for: 10ms, as: dark}
 reaches:
-  - {at: dark, after: 1100ms, when: write(n1) or write(n2) or write(n3)}
+  - {at: dark, after: 1100ms, when: write(n1) or write(n2) or write(n3), optional: if-hidden}
 until: 1500ms

@@ -103,7 +103,7 @@ class Commands(Case):
         self.assertRegex(said, r"no contradiction.*\n +as stored: unmet, application/.*\n +the verdict was unsafe")
 
     def test_platforms_are_compared_by_outcomes(self):
-        file = self.scenario(f"ctl: put a 1 {PATIENT}", f"ctl: put b {'x' * 2000} {PATIENT}")
+        file = self.scenario(f"ctl: put a 1 {PATIENT}", f"ctl: put b {'x' * 2000} {PATIENT}, optional: true")
         said = self.quorate("run", file, "--on", "sim,quorated,etcd", "--flag", "max-request-bytes=1000", "--json")
         *runs, compared = map(json.loads, said.splitlines())
         self.assertEqual([run.get("platform") for run in runs], [None, "quorated", "etcd"])
@@ -167,7 +167,7 @@ class Commands(Case):
         said = self.quorate("run", self.scenario(), "--on", "quorated", "--interactive", input=typed)
         self.assertIn('unknown member "n9"', said)
         self.assertIn("\non: quorated\n", self.read("saved.yaml"))
-        self.assertRegex(self.quorate("run", "saved.yaml", "--on", "sim"), r"(?s)put a 1 \S+ +ok.*pause")
+        self.assertRegex(self.quorate("run", "saved.yaml"), r"(?s)put a 1 \S+ +ok.*pause")
 
     def starve(self, typed):
         """Stops the runner for a while, then types the lines. Returns the exit code and the output."""

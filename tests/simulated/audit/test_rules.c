@@ -102,7 +102,8 @@ static const struct example {
            "'}, {start: n4}]\nuntil: 20s\n",
      SERVER "sendMergedSnap", FUNCTION_DOES_NOTHING},
     {RULE_REMOVED_ENDS,
-     THREE "timeline: [{partition: {isolate: n3}, for: 1s}, {at: 100ms, ctl: 'member remove "
+     THREE "machines: {tcp-backoff: false}\n"
+           "timeline: [{partition: {isolate: n3}, for: 1s}, {at: 100ms, ctl: 'member remove "
            "${n3.id}', via: "
            "n1}]\nuntil: 14s\n",
      "raft.(*node).Stop", FUNCTION_HANGS},

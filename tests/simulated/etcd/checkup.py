@@ -215,8 +215,10 @@ class Healthy(Case):
         version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
         status = "".join(f"{name}:2379, {id}, {version}, 25 kB, {str(id == 'a1').lower()}, false, 2, 9, 9,\n"
                          for name, id in (("a", "a1"), ("b", "b2"), ("c", "c3")))
+        members = "".join(f"{id}, started, {name}, http://{name}:2380, http://{name}:2379, false\n"
+                          for name, id in (("a", "a1"), ("b", "b2"), ("c", "c3")))
         # Without pre-vote, etcd 3.4 gives a reason to act.
-        result = self.json("checkup", "--jobs", "1", "--status", self.file(status),
+        result = self.json("checkup", "--jobs", "1", "--status", self.file(status), "--members", self.file(members),
                            self.file("pre-vote: true\n"))
         self.assertLessEqual({answer["status"] for answer in result["answers"]}, {"ok", "expected"})
         self.assertEqual({bug["event"]["runs"] for bug in result["bugs"]}, {0})

@@ -75,9 +75,10 @@ static void test_variable_that_nothing_uses_is_refused(void **state)
                     "t.yaml:5:22: nothing uses \"y\", so the cases a and c test the same; write "
                     "\"${y}\" where the value belongs, or remove a case\n");
     assert_accepted(TABLE "about: ${y}\nweight: ${x}\n");
-    assert_mistakes(TABLE "weight: ${x}\nexpect: [{at: end, if: v == a, voters: 3}]\n",
+    assert_mistakes(TABLE "weight: ${x}\n",
                     "t.yaml:5:22: nothing uses \"y\"; write \"${y}\" where the value belongs, or "
                     "remove it\n");
+    assert_accepted(TABLE "expect: [{at: end, if: v == a, voters: 3}]\n");
     assert_accepted(TABLE "expect: [{at: end, if: y == 1, voters: '${x}'}]\n");
     assert_accepted(HEAD "vary: {v: [1, 2]}\nexpect: [{at: end, if: v != 1, voters: 3}]\n");
 }

@@ -46,8 +46,8 @@ FLAGS = {
     "experimental-corrupt-check-time": ("corrupt-check-time: 500ms", "", "flag/ignored"),
     "experimental-initial-corrupt-check": ("initial-corrupt-check: true", "", "flag/ignored"),
     "quota-backend-bytes": ("quota-backend-bytes: 16384", steps("calls: [{Put: {key: a, value: {bytes: 4000}}, times: 9}]"), "limit/quota"),
-    "max-txn-ops": ("max-txn-ops: 1", PUTS + steps("calls: [Txn: {success: [request_put: {key: a}, request_put: {key: b}]}]"), "limit/request"),
-    "max-request-bytes": ("max-request-bytes: 1024", PUTS + steps("calls: [Put: {key: a, value: {bytes: 2000}}]"), "limit/request"),
+    "max-txn-ops": ("max-txn-ops: 1", PUTS + steps("calls: [Txn: {success: [request_put: {key: a}, request_put: {key: b}]}], optional: true"), "limit/request"),
+    "max-request-bytes": ("max-request-bytes: 1024", PUTS + steps("calls: [Put: {key: a, value: {bytes: 2000}}], optional: true"), "limit/request"),
     "wal-dir": ("wal-dir: apart/wal", "", "flag/ignored"),
     "metrics": ("metrics: extensive", "", "flag/ignored"),
     "auth-token-ttl": ("auth-token-ttl: 1", steps(*AUTH, f"via: n1, calls: [{GET}, 4s, {GET}]"), "limit/token"),
@@ -58,14 +58,14 @@ FLAGS = {
         PUTS + steps("calls: [Watch: {create_request: {key: other, progress_notify: true}}, 12s]"), "watch/"),
     "experimental-enable-lease-checkpoint": CHECKPOINTS,
     "experimental-lease-checkpoint-interval": CHECKPOINTS,
-    "max-feature-level": ("max-feature-level: 0", PUTS + steps("ctl: lease grant 60"), "flag/ignored"),
+    "max-feature-level": ("max-feature-level: 0", PUTS + steps("ctl: lease grant 60, optional: true"), "flag/ignored"),
 }
 
 RESTORE = steps(
     "ctl: put a 1", "ctl: put a 2", "ctl: snapshot save b, host: n1, via: n1", "crash: all",
     "host: n1, ctl: 'snapshot restore b --name n1 --data-dir new --wal-dir log --initial-cluster n1=${n1.peer} "
     "--initial-advertise-peer-urls ${n1.peer} --initial-cluster-token new --bump-revision 1000 --mark-compacted'",
-    "start: {member: n1, data: new, flags: {wal-dir: log}}", "after: 3s, ctl: get a --rev 2", "ctl: get a")
+    "start: {member: n1, data: new, flags: {wal-dir: log}}", "after: 3s, ctl: get a --rev 2, optional: true", "ctl: get a")
 # A restore looks for an unknown host for 30s.
 RESTORE = f"version: 2\nscenario: s\nmembers: 3\nuntil: 40s\n{RESTORE}"
 OPTIONS = {

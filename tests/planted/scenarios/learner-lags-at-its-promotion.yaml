@@ -7,5 +7,5 @@ leader: n1
 timeline:
   - {at: 0s, partition: {isolate: n4}}
   - {calls: {Put: {key: a}, times: 40}, via: n1}
-  - {after: 100ms, ctl: "member promote ${n4.id}", via: n1}
+  - {after: 100ms, ctl: "member promote ${n4.id}", via: n1, optional: true}
 until: 2s

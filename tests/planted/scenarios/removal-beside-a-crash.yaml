@@ -8,5 +8,5 @@ leader: n1
 timeline:
   - {at: 0s, ctl: put a 1}
   - {at: 1s, crash: n3}
-  - {at: 2s, ctl: "member remove ${n2.id}", via: n1}
+  - {at: 2s, ctl: "member remove ${n2.id}", via: n1, optional: true}
 until: 5s

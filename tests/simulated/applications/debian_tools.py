@@ -30,7 +30,8 @@ class Comparison(Case):
         lines = [line for line in (HERE / "debian_tools/lines.txt").read_text().splitlines() if line and line[0] != "#"]
         script = PRELUDE + "".join(f"try {shlex.quote(line)}\n" for line in lines)
         (self.dir / "lines.sh").write_text(script)
-        check(self, "ssh n1 bash $PWD/lines.sh >results", "--files=out")
+        # Some lines write units with mistakes, to see what systemd makes of them.
+        check(self, "ssh n1 bash $PWD/lines.sh >results", "--files=out", "--known=flaw/ignored-setting")
         simulated = (self.dir / "out/app.cwd/results").read_text().split("\0")[:-1]
         self.assertEqual(len(simulated), len(lines))
         if "QUORATE_ALL" in os.environ:

@@ -147,7 +147,7 @@ class ModuleNames(Case):
 
         def run(package, code):
             faults = f"failpoints: {{chance: 100%, kinds: pause, for: 1ms..2ms, hits: w, in: [{package}.]}}"
-            file = self.scenario("w: ", members="[]", more=f"until: 1s\nnemesis: {{{faults}}}")
+            file = self.scenario("w: ", members="[]", more=f"until: 1s\nnemesis: {{{faults}, optional: true}}")
             return self.quorate("run", file, "--app", "w=./worker", code=code)
 
         for module in "mystore", "database/store", "example.com/prometheus-store":

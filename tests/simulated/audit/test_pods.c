@@ -114,7 +114,7 @@ static void test_only_the_scenario_may_add_a_member_without_a_pod(void **state)
     teardown(&f);
 }
 
-#define SLOW_STOP "trap 'sleep 2' TERM; (" ETCD ") & wait"
+#define SLOW_STOP "trap 'kill $!; sleep 2' TERM; (" ETCD ") & wait"
 
 static void test_a_deletion_may_outlast_the_timeline_but_not_a_rolling_restart(void **state)
 {

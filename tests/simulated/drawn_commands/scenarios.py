@@ -101,6 +101,7 @@ class Stranger:
         faults = 0 if story == self.recovery else min(self.rng.choice([0, 1, 1, 2, 3]), len(self.members))
         steps += [self.fault(victim) for victim in self.rng.sample(self.members, faults)]
         for step in steps:
+            step["optional"] = True  # a drawn command may be refused, and a drawn fault may hit nobody
             if "ctl" in step and self.chance(0.6) and not any("\n" in word for word in step["ctl"]):
                 step["ctl"] = " ".join(word if "${" in word else shlex.quote(word) for word in step["ctl"])
         return steps
@@ -118,7 +119,7 @@ class Stranger:
             head["load"] = [self.load() for _ in range(self.rng.choice([1, 1, 2]))]
         if self.chance(0.1):
             kind = self.rng.choice(["crash", "pause", "partition", "disk", "commands", "membership"])
-            head["nemesis"] = {kind: {"mean-every": "3s"}}
+            head["nemesis"] = {kind: {"mean-every": "3s"}, "optional": True}
         lines = [f"{key}: {json.dumps(value)}" for key, value in head.items()] + ["timeline:"]
         lines += ["  - " + json.dumps(step, ensure_ascii=False) for step in self.timeline()]
         return "\n".join(lines) + "\n"

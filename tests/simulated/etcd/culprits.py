@@ -22,7 +22,7 @@ class CorrectEtcd(Case):
         self.run_etcd(self.write_scenario(
             "members: [n1, n2, n3]\nleader: n1", f"at: 0s, {add}, expect: ok",
             "ctl: 'member remove ${n4.id}', via: n1, expect: ok", f"{add}, expect: {{error: member not found}}",
-            "ctl: 'member promote ${n4.id}', via: n1", "calls: {Put: {key: a}, times: 10}, expect: ok"))
+            "ctl: 'member promote ${n4.id}', via: n1, expect: error", "calls: {Put: {key: a}, times: 10}, expect: ok"))
 
     def test_a_vote_may_be_discarded_with_the_queue_of_a_dead_stream(self):
         self.run_etcd(self.write_scenario(

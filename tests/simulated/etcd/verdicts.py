@@ -128,7 +128,7 @@ class Independence(Case):
         self.assertEqual(fingerprints(self.run_json(file, ETCD), "stalled"), set())
 
     def test_raft_may_drop_one_of_two_membership_changes_more_than_once(self):
-        removals = [f"at: {at}, ctl: member remove {member} --command-timeout=3s, via: n1"
+        removals = [f"at: {at}, ctl: member remove {member} --command-timeout=3s, via: n1, expect: error"
                     for at in ("0s", "6s") for member in (1234, 1235)]
         file = self.scenario("members: [n1, n2, n3]\nleader: n1", *removals, "at: 10s, ctl: put a 1")
         self.assertEqual(self.run_json(file, ETCD)["verdict"], "pass")

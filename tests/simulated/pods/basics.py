@@ -160,7 +160,7 @@ class NotRun(ChartCase):
         said = self.refusal("campaign", "chart-late-start", "chart-upgrade", *ONCE, "--manifest", self.manifest(1))
         self.assertIn("it needs at least 2 pods", said)
         self.assertIn("it needs at least 2 pods", self.refusal("run", "chart-late-start", *ETCD, "--manifest", "m.yaml"))
-        self.assertIn("nothing to upgrade from", self.suite("chart-upgrade", UNDECIDED))
+        self.assertIn("nothing to upgrade from", self.suite("chart-upgrade", INVALID))
 
     def test_such_a_case_of_the_user_is_undecided(self):
         other = self.write("other.yaml", self.read(self.own()).replace("scenario: s", "scenario: other"))

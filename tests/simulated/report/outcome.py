@@ -89,7 +89,7 @@ class BuiltIn(Case):
     def test_deletions_do_not_end_an_outage_while_puts_are_refused(self):
         alarm = "at: 1s, calls: {Alarm: {action: ACTIVATE, alarm: NOSPACE, memberID: '${n1.id}'}}"
         for write in "ctl: put a 1", "ctl: lease grant 5", "calls: {Txn: {success: [{request_put: {key: b}}]}}":
-            file = self.scenario(alarm, "at: 2s, " + write, "at: 3s, ctl: del a", "at: 5s, ctl: alarm disarm", "at: 10s, " + write)
+            file = self.scenario(alarm, f"at: 2s, {write}, expect: error", "at: 3s, ctl: del a", "at: 5s, ctl: alarm disarm", "at: 10s, " + write)
             outcome = self.outcome(file)
             self.assertEqual((outcome["grade"], round(outcome["outage_ns"] / 1e9)), ("degraded", 3), write)
         self.assertIn("must 70%  cannot 0%  may 0%  no space 30%", self.stdout("run", file, "--db=r.db"))
@@ -101,7 +101,7 @@ class BuiltIn(Case):
 
     def test_a_refused_transaction_shows_a_full_database(self):
         file = self.scenario("at: 1s, calls: {Alarm: {action: ACTIVATE, alarm: NOSPACE, memberID: '${n1.id}'}}",
-                             "calls: {Txn: {success: [{request_put: {key: b}}]}}", "after: 1s", rest="settle: none")
+                             "calls: {Txn: {success: [{request_put: {key: b}}]}}, expect: error", "after: 1s", rest="settle: none")
         self.assertEqual(self.outcome(file)["service"], "no-space")
 
     def test_a_command_that_loses_what_it_holds_is_not_good(self):
@@ -133,7 +133,7 @@ class BuiltIn(Case):
         self.assertIn("failed_ppm", self.outcome(file)["harms"])
 
     def test_brief_output_has_the_errors_of_commands_and_the_share_of_each_group(self):
-        file = self.scenario("at: 1s, ctl: put a 1 --lease=7", rest=WRITER + "probe: {get: 500ms}")
+        file = self.scenario("at: 1s, ctl: put a 1 --lease=7, optional: true", rest=WRITER + "probe: {get: 500ms}")
         self.assertRegex(self.stdout("run", file, "--brief"), r"served +app 100%, probe-get .*\nerror +`put a 1 .*lease not found")
         self.assertRegex(self.stdout("run", "two-member-stall", "--brief"), r"`put .*exceeded\nerror +`member remove ")
 

@@ -69,7 +69,7 @@ class Tls(Case):
     def test_tls_keeps_the_verdict_and_the_unchecked_rules(self):
         for run, verdict in runs_of_each_verdict():
             changed = copy.deepcopy(run)
-            changed.scenario["tls"] = True
+            changed.scenario["tls"] = "where-possible"
             self.assert_same_verdict(run, changed, verdict)
 
 
@@ -101,6 +101,8 @@ class Counts(Case):
             with self.subTest(fault=fault, protocol=protocol, setting=setting):
                 run = tables.base(setting, ["n1", "n2", "n3"], [{"at": "1s", **fault, "for": "5s"}], leader="n2",
                                   apps={"service": {"endpoints": "n1", "env": {"APP_READS": "7"}}}, until="20s")
+                # Without pre-vote, n1 deposes the leader on its return, and time without a leader does not count.
+                run.scenario["flags"] = {**run.scenario.get("flags", {}), "pre-vote": True}
                 client = " ".join(tables.client_words("poll", protocol, "none", setting, is_twin=True))
                 run.words += ["--app", f"service={client}", "--files", "files"]
                 shutil.rmtree(self.runner.directory / "files", ignore_errors=True)

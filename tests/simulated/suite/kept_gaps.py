@@ -78,7 +78,8 @@ class CallTables(Case):
     def test_only_the_case_without_faults_has_to_reach_the_events(self):
         said = self.table(MISSED, UNDECIDED)
         self.assertIn("never seen: voters == 2", said)
-        self.assertEqual(said.count("its only run has a gap"), 1)
+        self.assertIn("NOT TESTED s.no-faults", said)
+        self.assertEqual(said.count("NOT TESTED"), 1)
 
 
 class Runbooks(Case):

@@ -139,7 +139,7 @@ static void test_command_that_sent_nothing_is_named(void **state)
     run(HEAD "timeline: [" ISOLATE ", {at: 2s, ctl: put k v, via: n3}, {ctl: get k}]\n", 6);
     assert_says("\"put k v\" sent no request. The client cannot reach its endpoint n3");
     run(HEAD "timeline: [{at: 1s, ctl: put k v --lease x, expect: {error: bad lease ID}},"
-             " {at: 2s, ctl: version}, {ctl: put k v --lease 7}, {ctl: get k}]\n",
+             " {at: 2s, ctl: version}, {ctl: put k v --lease 7, optional: true}, {ctl: get k}]\n",
         0);
     assert_lacks("sent no request");
 }

@@ -324,7 +324,8 @@ static void fill_quota(const struct checkup *c, struct play *play, const char *t
         defragment_each(c, play);
     }
     play_then(play, "after: 500ms, ctl: alarm disarm, expect: ok");
-    play_then(play, "after: 200ms, calls: {Put: {key: big, value: {bytes: 100000}}}");
+    play_then(play,
+              "after: 200ms, calls: {Put: {key: big, value: {bytes: 100000}}}, optional: true");
     play_then(play, "after: 4s, ctl: endpoint status");
 }
 

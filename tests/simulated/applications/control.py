@@ -133,7 +133,7 @@ class AsWritten(Case):
 
     def adding(self, url):
         (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 2\ncontrol: true\nuntil: 9s\n"
-                                         f"timeline: [{{at: 0s, ctl: 'member add n3 --learner --peer-urls={url}'}}]")
+                                         f"timeline: [{{at: 0s, ctl: 'member add n3 --learner --peer-urls={url}', optional: true}}]")
         return "t.yaml"
 
     def test_an_added_member_may_have_the_port_of_clients_in_its_peer_url(self):

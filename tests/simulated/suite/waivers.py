@@ -95,11 +95,11 @@ class Steps(GapsCase):
         refused = "timeline: [{at: 0s, ctl: put a 1}, {ctl: auth enable%s}]"
         self.assert_gap(refused % "", '"auth enable" never took effect')
         self.assert_passes(refused % ", expect: error")
-        self.assert_gap("timeline: [{at: 0s, calls: [AuthEnable: {}]}]", '"AuthEnable" never took effect')
+        self.assert_gap("timeline: [{at: 0s, ctl: put a 1}, {calls: [AuthEnable: {}]}]", '"AuthEnable" never took effect')
 
     def test_only_a_random_fault_explains_a_refused_command(self):
-        self.assert_gap("timeline: [{at: 0s, crash: follower, for: 1s}, {at: 2s, ctl: member add n4}]", "never took effect")
-        self.assert_passes("timeline: [{at: 2s, ctl: auth enable}]\nnemesis: {pause: {mean-every: 100ms, for: 10ms}}")
+        self.assert_gap("timeline: [{ctl: put a 1}, {crash: follower, for: 1s}, {at: 2s, ctl: member add n4}]", "never took effect")
+        self.assert_passes("timeline: [{ctl: put a 1}, {at: 2s, ctl: auth enable}]\nuntil: 3s\nnemesis: {pause: {mean-every: 100ms, for: 10ms}}")
 
     def test_a_login_may_time_out_in_an_outage(self):
         self.assert_passes("timeline: [{at: 0s, ctl: 'user add root:pw'}, {ctl: user grant-role root root}, {ctl: auth enable},\n"

@@ -155,7 +155,8 @@ static void test_a_group_depends_on_its_own_endpoints(void **state)
 
 static void test_a_share_is_undecided_if_the_group_was_silent(void **state)
 {
-#define RARE "load: {name: app, " ONE_PUT "}"
+#define RARE \
+    "load: {name: app, requests: [{at: 100ms, client: 1, put: 1}, {at: 23s, client: 1, put: 1}]}"
     (void)state;
     assert_run(RARE, NO_QUORUM, "at: end, served: \">= 99%\"", UNDECIDED, "let app send");
     assert_run(RARE, NO_QUORUM, "at: end, served: \">= 20%\"", PASS, "");

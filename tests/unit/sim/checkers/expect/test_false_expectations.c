@@ -75,7 +75,7 @@ static void test_served_needs_requests_while_a_fault_may_stop_all_writes(void **
     assert_ends(SILENT(", until: 2s", "link: n1 -> followers, messages: append, loss: 100%"),
                 VERDICT_UNDECIDED, "may have been impossible");
     assert_pass(SILENT(", endpoints: n1", "link: n1 -> n3, messages: append, loss: 100%"));
-    assert_pass(SILENT(", endpoints: n1, until: 2s", "crash: n3"));
+    assert_pass(SILENT(", endpoints: n1, until: 4s", "crash: n3"));
 }
 
 static void test_cannot_counts_each_served_request_and_needs_attempts(void **state)

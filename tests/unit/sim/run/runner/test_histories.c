@@ -135,7 +135,7 @@ static void test_a_check_that_gives_up_is_named(void **state)
     f.event.run = lose_answers;
     engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 9 * SEC_NS - 50 * MS_NS);
     go(&f);
-    assert_int_equal(run_summary(f.run).caveats, bit(CAVEAT_PERMISSIONS));
+    assert_int_equal(run_summary(f.run).caveats, bit(CAVEAT_PERMISSIONS) | bit(CAVEAT_NOT_DONE));
     assert_told(&f, "the check of permissions was inconclusive: too many changes");
     teardown(&f);
 }

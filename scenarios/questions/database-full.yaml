@@ -16,7 +16,7 @@ vary:
   cure: [disarm-only, without-defrag, complete]
 timeline:
   - at: 1s
-    repeat: {times: 14, steps: [{after: 150ms, calls: {Put: {key: big, value: {bytes: 100000}}}}]}
+    repeat: {times: 14, steps: [{after: 150ms, calls: {Put: {key: big, value: {bytes: 100000}}}, optional: true}]}
   - {at: 4s, ctl: put color red, expect: {error: database space exceeded}}
   - {ctl: get big --keys-only, expect: ok}
   - {if: cure != disarm-only, compact: newest, expect: ok}

@@ -7,6 +7,7 @@
 #include "journal/command.h"
 #include "journal/endpoints.h"
 #include "journal/rule_results.h"
+#include "scenario/optional_step.h"
 
 #define EARLY_NS (10 * MS_NS)
 
@@ -244,7 +245,8 @@ static void note_unsent(struct timeline *t, const struct step_state *st, const c
         buf_printf(&why, "sent no request: %.*s", (int)strcspn(error, "\n"), error);
     } else if (strcmp(op->kind, "help") == 0) {
         buf_add_str(&why, "sent no request: it only prints help");
-    } else if (error != NULL && is_refused(t, st, error) && !may_be_refused(t)) {
+    } else if (error != NULL && !step_is_optional(step) && is_refused(t, st, error) &&
+               !may_be_refused(t)) {
         buf_printf(&why, "was refused: %.*s; if that is intended, write `expect: error`",
                    (int)strcspn(error, "\n"), error);
     }

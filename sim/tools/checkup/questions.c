@@ -317,7 +317,7 @@ static void fill_quota(const struct checkup *c, struct play *play, const char *t
                                 .only_writers = true};
     play_begin(c, play, title, v);
     play_then(play, "at: 1s, repeat: {times: 14, steps: [{after: 150ms, calls: {Put: {key: "
-                    "big, value: {bytes: 100000}}}}]}");
+                    "big, value: {bytes: 100000}}}, optional: true}]}");
     play_then(play, "after: 1s, ctl: put a 1, expect: {error: database space exceeded}");
     if (frees_space) {
         play_then(play, "compact: newest, expect: ok");

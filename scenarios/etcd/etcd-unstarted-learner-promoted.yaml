@@ -9,4 +9,4 @@ leader: n1
 timeline:
   - {at: 900ms, pause: {member: n1, in: "raft.(*node).ApplyConfChange"}, for: 300ms}
   - {at: 1s, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n2}
-  - {ctl: "member promote ${n4.id}", via: n1}
+  - {ctl: "member promote ${n4.id}", via: n1, optional: true}

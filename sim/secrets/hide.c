@@ -15,7 +15,10 @@
 static size_t length_of(struct slice text, const char *start)
 {
     const size_t len = strlen(start);
-    return len <= text.len && strncasecmp((const char *)text.ptr, start, len) == 0 ? len : 0;
+    if (text.len == 0 || text.len < len) {
+        return 0;
+    }
+    return strncasecmp((const char *)text.ptr, start, len) == 0 ? len : 0;
 }
 
 static size_t backslashes_length(struct slice text)
@@ -31,7 +34,7 @@ static size_t backslashes_length(struct slice text)
 static size_t named_length(struct slice text, uint8_t c)
 {
     static const struct {
-        char c;
+        uint8_t c;
         const char *form;
     } forms[] = {{'&', "&amp;"},  {'<', "&lt;"},   {'>', "&gt;"},    {'"', "&quot;"},
                  {'\'', "&#39;"}, {'\'', "'\\''"}, {'\'', "'\\\\''"}};

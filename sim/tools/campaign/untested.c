@@ -32,8 +32,8 @@ enum verdict untested_goals(const struct campaign *c, const struct scenario *s, 
     const size_t len = strlen(s->name) - (s->case_name != NULL ? strlen(s->case_name) + 1 : 0);
     enum verdict verdict = VERDICT_PASS;
     ARRAY_EACH (goal, c->goals.list) {
-        if (goal_is_missed(goal) && strncmp(goal->name, s->name, len) == 0 &&
-            goal->name[len] == ':') {
+        if (goal_is_missed(goal) && strlen(goal->name) > len && goal->name[len] == ':' &&
+            slice_eq(slice_of(goal->name, len), slice_of(s->name, len))) {
             add_reason("no run has seen", goal->name + len, out);
             verdict = VERDICT_UNDECIDED;
         }

@@ -192,9 +192,8 @@ static void add_grid(const struct runbook_table *table, struct buf *out)
         add_row(&grid, i + 1, row_title(table, &table->rows.items[i]), out);
         add_details(table, &table->rows.items[i], out);
     }
-    buf_add_str(
-        out, "\nThe time is the longest outage of writes; down: it lasted until the end. "
-             "warn: the cluster\nserves, but the runbook gave up, or has another finding.");
+    buf_add_str(out, "\nThe time is the longest outage of writes; down: it lasted until the end. "
+                     "warn: the cluster\nserves, but the runbook gave up, or has another finding.");
     buf_add_str(out, table->bugs.count > 0 ? " *: etcd has also shown a known bug.\n" : "\n");
     if (fails_without_outage(table)) {
         buf_add_str(out, "FAIL 0s: the probe's writes saw no outage, but the run failed for the "

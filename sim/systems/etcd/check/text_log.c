@@ -102,7 +102,7 @@ static const struct {
 static bool matches(const char *pattern, struct slice text, struct slice *parts)
 {
     const size_t fixed = strcspn(pattern, "*");
-    if (text.len < fixed || memcmp(text.ptr, pattern, fixed) != 0) {
+    if (text.len < fixed || !slice_eq(slice_of(text.ptr, fixed), slice_of(pattern, fixed))) {
         return false;
     }
     if (pattern[fixed] == '\0') {

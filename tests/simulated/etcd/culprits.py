@@ -17,6 +17,12 @@ class Case(BaseCase):
 
 
 class CorrectEtcd(Case):
+    def test_a_campaign_whose_lease_is_gone_deletes_its_old_key(self):
+        self.run_etcd(self.write_scenario(
+            "members: 1", "at: 0s, ctl: put e/7 old",
+            "calls: {Campaign: {name: e, lease: 7, value: new}}, expect: {error: requested lease not found}",
+            "ctl: get e/7, expect: empty"))
+
     def test_a_rejected_addition_and_promotion_add_no_voter(self):
         add = "ctl: 'member add n4 --learner --peer-urls=${n4.peer}', via: n1"
         self.run_etcd(self.write_scenario(

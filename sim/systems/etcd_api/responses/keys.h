@@ -108,6 +108,10 @@ static inline struct version *version_at(const struct model_key *key, int64_t re
 /* unresolved_writes.c */
 /* Notes what a call may have written beyond what its answer shows. */
 void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u);
+/* For a Campaign whose lease was not found. If its key existed with another value, it has failed to
+ * proclaim the new one, and has deleted the key (etcd, concurrency.Election.Campaign). */
+void pendings_index_resignation(struct verifier *a, const struct exchange *x,
+                                const struct unpacked *u);
 /* Adds the writes of these steps as one pending call. */
 struct pending_call *pendings_add(struct verifier *a, const struct exchange *x,
                                   const struct model_steps *steps);

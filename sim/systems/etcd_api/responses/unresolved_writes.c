@@ -98,6 +98,14 @@ static void index_claim(struct verifier *a, const struct exchange *x, const stru
     }
 }
 
+void pendings_index_resignation(struct verifier *a, const struct exchange *x,
+                                const struct unpacked *u)
+{
+    const struct model_range range = model_op_range(u->op);
+    key_of(model_key(&a->model, range.key))->implicit = true;
+    add_write(a, &set_of(a, range)->deletions, (struct pending_write){.call = add_call(a, x)});
+}
+
 void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     for (size_t i = 0; i < u->steps.count; i++) {

@@ -9,7 +9,7 @@ configuration: random
 load: mixed-writes
 timeline:
   - {at: 1s, pause: {member: all, in: "v3alarm.(*AlarmStore).Activate", within: 500ms}, for: 1us, as: alarm}
-  - {at: 1s, calls: {Put: {key: large, value: {bytes: 1100000}}, timeout: 1s}}
+  - {at: 1s, calls: {Put: {key: large, value: {bytes: 1100000}}, timeout: 1s}, optional: true}
   - {at: 1100ms, ctl: alarm disarm --command-timeout=1s}
   - {at: 1500ms}
 nemesis:

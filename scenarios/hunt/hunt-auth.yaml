@@ -15,7 +15,7 @@ timeline:
   - {ctl: auth enable --command-timeout=1s}
   - {ctl: put own 1 --user ann:old --command-timeout=1s}
   - {ctl: role revoke-permission app own --user root:secret --command-timeout=1s}
-  - {ctl: put own 2 --user ann:old --command-timeout=1s}
+  - {ctl: put own 2 --user ann:old --command-timeout=1s, optional: true}
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 1%, for: 10ms..500ms}

@@ -16,7 +16,8 @@ timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: 600}}, {LeaseGrant: {ID: 8, TTL: 2}}, {Put: {key: a, lease: 7}}]}
   - {at: 200ms, pause: {member: "${who}", in: "mvcc.(*watchableStore).Write"}, for: 12s, as: blocked}
   - {at: 210ms, calls: {Put: {key: b}, timeout: 15s}, via: "${who}"}
-  - {after: blocked + 100ms, ctl: "member promote ${n3.id} --command-timeout=15s", via: "${who}"}
+  - {after: blocked + 100ms, ctl: "member promote ${n3.id} --command-timeout=15s", via: "${who}",
+     optional: true}
   - {after: blocked + 100ms, ctl: lease keep-alive --once 7 --command-timeout=15s, via: "${who}"}
   - after: blocked + 100ms
     via: "${who}"

@@ -7,7 +7,7 @@ about: |
   members fail. A client certificate does not identify a user here.
 members: 3
 tls: true
-flags: {auth-token-ttl: 2, bcrypt-cost: 4}
+flags: {pre-vote: true, auth-token-ttl: 2, bcrypt-cost: 4}
 apps:
   admin: {tool: etcdctl, running: 0, user: "root:secret", commands: auth}
   sessions: {tool: etcdctl, running: 0, instances: 2, user: "ann:secret", commands: [watch, lease, lock]}

@@ -5,6 +5,7 @@ about: |
   Processes of etcdctl compete for a lock and in an election, and lose their sessions, while they and the members
   crash, pause and are partitioned.
 members: 3
+flags: {pre-vote: true}
 apps:
   locker: {tool: etcdctl, instances: 3, commands: lock}
   elector: {tool: etcdctl, instances: 2, commands: elect}

@@ -5,6 +5,7 @@ about: |
   Operators inspect, defragment, back up and mirror a cluster with etcdctl over TLS, move its leader and mistype
   commands, while members crash, pause and are partitioned.
 members: 3
+flags: {pre-vote: true}
 tls: true
 load: [{clients: 1, mix: {put: 8, delete: 2}, keys: 4, rate: 10/s open, timeout: 1s}]
 apps:

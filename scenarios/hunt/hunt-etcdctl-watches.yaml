@@ -4,6 +4,7 @@ on: sim:etcd
 about: |
   Watches of etcdctl resume on other members, again and again, while keys change and the history is compacted.
 members: 3
+flags: {pre-vote: true}
 load: [{clients: 2, mix: {put: 8, delete: 2, txn: 2, clear: 1}, keys: 4, rate: 15/s open, timeout: 1s}]
 apps:
   watcher: {tool: etcdctl, instances: 4, commands: watch}

@@ -5,6 +5,7 @@ about: |
   The etcdctl beside etcd reads, writes, keeps leases alive and takes locks, with a learner among its endpoints, while
   members and clients crash, pause and are partitioned.
 members: 3
+flags: {pre-vote: true}
 learners: [n4]
 apps:
   keys: {tool: etcdctl, commands: [put, get, del, txn]}

@@ -5,6 +5,7 @@ about: |
   Clients use keys, watches, leases and locks through two of etcd's TCP gateways, while these and the members crash,
   pause and are partitioned.
 members: 3
+flags: {pre-vote: true}
 apps:
   gateway: {tool: gateway, instances: 2}
   ctl: {tool: etcdctl, instances: 2, endpoints: gateway}

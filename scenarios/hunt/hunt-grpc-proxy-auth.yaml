@@ -5,7 +5,7 @@ about: |
   etcdctl works with a password, through etcd's gRPC proxy and directly. Signed tokens expire, users and roles change,
   and authentication is turned off and on, while watches, keep-alives and locks run and the proxy and the members fail.
 members: 3
-flags: {auth-token: "jwt,sign-method=HS256,priv-key=/etc/hosts,ttl=2s", bcrypt-cost: 4}
+flags: {pre-vote: true, auth-token: "jwt,sign-method=HS256,priv-key=/etc/hosts,ttl=2s", bcrypt-cost: 4}
 apps:
   proxy: {tool: grpc-proxy}
   admin: {tool: etcdctl, running: 0, user: "root:secret", commands: auth, endpoints: proxy}

@@ -5,6 +5,7 @@ about: |
   Two gRPC proxies serve TLS, with a namespace, leased keys or a resolver. etcdctl uses them for keys, watches, leases,
   locks, elections and maintenance, while the history is compacted and the proxies and members fail.
 members: 3
+flags: {pre-vote: true}
 tls: true
 apps:
   proxy: {tool: grpc-proxy, instances: 2, options: [resolver, namespace, leasing]}

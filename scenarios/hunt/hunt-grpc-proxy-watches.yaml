@@ -5,6 +5,7 @@ about: |
   Clients watch the same keys from different revisions through etcd's gRPC proxy, which coalesces their watches, while
   the proxy and the members crash, pause and are partitioned.
 members: 3
+flags: {pre-vote: true}
 apps:
   proxy: {tool: grpc-proxy}
   watcher: {tool: etcdctl, instances: 3, commands: watch, endpoints: proxy}

@@ -5,6 +5,7 @@ about: |
   Clients read, write, and use leases and locks through etcd's gRPC proxy, while the proxy and the members crash, pause
   and are partitioned.
 members: 3
+flags: {pre-vote: true}
 apps:
   proxy: {tool: grpc-proxy, options: [none, ordering]}
   ctl: {tool: etcdctl, endpoints: proxy}

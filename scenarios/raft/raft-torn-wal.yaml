@@ -14,7 +14,7 @@ timeline:
   - {at: 800ms, calls: &large {Put: {key: a, value: {bytes: 5000}}, times: 20, at-once: 4, timeout: 100ms}}
   - {at: 870ms, power-off: all, for: 10ms}
   - {at: 1500ms, disk: {member: all, slow: 25ms, tear: 100%}, for: 100ms}
-  - {at: 1500ms, calls: *large}
+  - {at: 1500ms, calls: *large, optional: true}   # the members may still be starting
   - {at: 1570ms, power-off: all, for: 10ms}
 reaches:
   - {when: 'printed(all, "repairing")', optional: if-hidden}

@@ -37,7 +37,8 @@ timeline:
   - {after: ready, pause: {member: n3, in: "${in}", within: 2s}, for: 20ms, as: point}
   - {after: point, disk: {member: n3, fail: {op: "${op}", file: "${file}"}}, for: 1s, as: error}
   - {after: 200ms, calls: {Put: {key: b}, times: 4}, via: n1}
-  - {calls: {Range: {key: a, range_end: z}, timeout: 200ms}, via: n3}   # before a restart rebuilds its state
+  # Reads n3 before a restart rebuilds its state, unless it has exited.
+  - {calls: {Range: {key: a, range_end: z}, timeout: 200ms}, via: n3, optional: true}
   - {after: error.end + 1ms, power-off: all}
   - {after: 50ms, start: all}
   - {after: 1s, relay: n3}

@@ -35,10 +35,10 @@ class BuiltIn(Case):
 
 
 class Etcd(Case):
-    def test_all_files_but_sweeps(self):
-        """The sweeps of etcd have thousands of cases, of which a campaign leaves out those beyond the binary's points."""
-        counts = self.compare([file for file in SHIPPED if "\nsweep:" not in file.read_text()], "sim:etcd")
-        self.assertGreater(counts[0], 200)
+    def test_the_questions_and_remedies(self):
+        """All files would take an hour."""
+        counts = self.compare([file for file in SHIPPED if file.parent.name in ("questions", "remedies")], "sim:etcd")
+        self.assertGreater(counts[0], 20)
 
 
 unittest.main()

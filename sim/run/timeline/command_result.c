@@ -211,16 +211,21 @@ static bool may_be_refused(const struct timeline *t)
     return false;
 }
 
-/* A list of calls counts only if none of them has succeeded. A login that has timed out is no
- * refusal. */
+/* A list of calls counts only if none of them is optional or has succeeded. A login that has timed
+ * out is no refusal. */
 static bool is_refused(struct timeline *t, const struct step_state *st, const char *error)
 {
     if (command_calls(st->client).last == NULL) {
         return load_outcome_of(slice_str(error)) == LOAD_REFUSED;
     }
-    const bool is_list = t->s->steps[st->index].action.ctl.script != NULL;
+    const struct ctl_action *ctl = &t->s->steps[st->index].action.ctl;
+    for (size_t i = 0; i < ctl->call_count; i++) {
+        if (ctl->calls[i].is_optional) {
+            return false;
+        }
+    }
     return t->journal->ops.items[st->record->op].outcome == LOAD_REFUSED &&
-           !(is_list && tally_of(t, st->client).succeeded > 0);
+           !(ctl->script != NULL && tally_of(t, st->client).succeeded > 0);
 }
 
 /* Lists a written command that has sent no request or was refused, because later checks may rely on

@@ -338,7 +338,7 @@ class Bugs(Case):
     def test_a_divergence_in_the_last_step_is_found_and_named(self):
         """No later step shows it. The settle phase has to read at each member that differs."""
         file = self.scenario("ctl: put b 1", "via: n1, calls: {Txn: {success: [{request_range: {key: a, revision: 1000}}, "
-                             "{request_put: {key: a, value: x}}]}}", members=THREE)
+                             "{request_put: {key: a, value: x}}]}}, expect: error", members=THREE)
         said = self.quorate("campaign", file, *ON, "--seeds", "1..3", "--jobs", "1", "--known", "18667")
         self.assertIn("3 runs, accepted by --known", said)
 

@@ -260,7 +260,7 @@ static void test_calls_are_listed_with_their_fields(void **state)
                "  - {at: 0s, via: n1, calls: [{LeaseGrant: {TTL: 60, ID: 171}},\n"
                "      {Txn: {success: [{request_put: {key: b, value: x, lease: 171}}]}}]}\n"
                "  - {at: 1s, via: n2, calls: [{Range: {key: a, range_end: c}}]}\n"
-               "  - {at: 2s, via: n2, calls: [{Range: {key: z, revision: 9}}]}\n");
+               "  - {at: 2s, via: n2, calls: [{Range: {key: z, revision: 9}}], expect: error}\n");
     assert_int_equal(quorate("run calls.yaml --db calls.db"), 0);
     assert_int_equal(quorate("replay --db calls.db --calls"), 0);
     assert_int_equal(lines_with("  call "), 4);

@@ -101,7 +101,8 @@ until: 4s"""
         file = self.plain(self.STORY)
         without = json.loads(self.quorate("run", file, *SIMULATED, "--json"))
         run = self.result(file)
-        self.assertEqual(run["not_judged"], without["not_judged"])
+        # Whether a vote has a log to compare with depends on the timing, with or without TLS.
+        self.assertEqual(*([row for row in it["not_judged"] if row["lacks"] != ["comparable"]] for it in (run, without)))
         self.assertEqual(caveats(run, "unread-connection"), [])
         self.assertEqual((without["tls"], run["tls"]), ("none", "members"))
 

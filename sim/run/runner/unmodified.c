@@ -6,6 +6,7 @@
 #include "pods/pods.h"
 #include "processes/processes.h"
 #include "run.h"
+#include "scenario/tree.h"
 #include "simulated/simulated.h"
 #include "target/snapshot_writes.h"
 
@@ -221,7 +222,8 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
     target_limit_nemesis(target, own, &removed);
     if (removed.len > 0) {
         buf_add_str(&removed, ": this platform does not support these random faults");
-        const bool is_optional = own->plan.is_optional;
+        /* A swarm without `nemesis` picks from whatever the platform has. */
+        const bool is_optional = own->plan.is_optional || tree_get(s->root, "nemesis") == NULL;
         buf_add_str(&removed,
                     is_optional ? "" : "; remove them, or write `optional: true` in `nemesis`");
         journal_not_done(run->journal, is_optional ? NOT_DONE_NOT_DRAWN : NOT_DONE_DROPPED, 0,

@@ -28,13 +28,13 @@ timeline:
      crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 20s}}
   - {if: how == power-off, after: ready, as: point, for: 100ms, power-off: *point}
   - {if: how == election, after: ready, as: point, for: 3s, pause: *point}
-  - {if: how == election, after: point, partition: {isolate: leader}, for: 2s}
+  - {if: how == election, after: point, partition: {isolate: leader}, for: 2s, optional: true}   # if there is one
   - {after: point.end + 1s, relay-part: check}
   # n2 misses the writes of the relay's first check. So n3 leads without a restart, and its keys are read.
   - {pause: n2}
   - {relay: n3}
 reaches:
   - {at: point}
-  - {after: ready, when: 'printed(n3, "[Ss]napshot")'}
+  - {after: ready, when: 'printed(n3, "[Ss]napshot")', optional: true}   # not every store logs it
   - {if: how == election, after: point, before: point.end,
      when: role(n1) != leader and role(n2) != leader or election(n1) or election(n2) or election(n3)}

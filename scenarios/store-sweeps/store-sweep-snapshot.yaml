@@ -18,7 +18,7 @@ timeline:
      crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 15s}}
   - {if: how == power-off, after: ready, as: point, for: 100ms, power-off: *point}
   - {if: how == election, after: ready, as: point, for: 3s, pause: *point}
-  - {if: how == election, after: point, partition: {isolate: leader}, for: 2s}
+  - {if: how == election, after: point, partition: {isolate: leader}, for: 2s, optional: true}   # if there is one
   - {after: point, calls: [{Put: {key: changed, value: new}}, {DeleteRange: {key: deleted}, optional: true}],
      via: n1}
   - {after: point.end + 1s, relay-part: check}
@@ -27,6 +27,6 @@ timeline:
   - {relay: n3}
 reaches:
   - {at: point}
-  - {after: ready, when: 'printed(n3, "[Ss]napshot")'}
+  - {after: ready, when: 'printed(n3, "[Ss]napshot")', optional: true}   # not every store logs it
   - {if: how == election, after: point, before: point.end,
      when: role(n1) != leader and role(n2) != leader or election(n1) or election(n2) or election(n3)}

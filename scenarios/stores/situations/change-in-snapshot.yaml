@@ -20,4 +20,4 @@ timeline:
   - {after: needed.end}
 reaches:
   - {before: back, when: voters == 3}
-  - {after: back, when: 'printed(n3, "[Ss]napshot")', optional: if-hidden}
+  - {after: back, when: 'printed(n3, "[Ss]napshot")', optional: true}   # not every store logs it

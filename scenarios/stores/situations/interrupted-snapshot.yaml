@@ -21,4 +21,4 @@ timeline:
   - {after: needed.end + 1s}
 reaches:
   - {at: early, optional: if-hidden}
-  - {after: away.end, when: 'printed(n3, "[Ss]napshot")', optional: if-hidden}
+  - {after: away.end, when: 'printed(n3, "[Ss]napshot")', optional: true}   # not every store logs it

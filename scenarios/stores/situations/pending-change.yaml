@@ -16,5 +16,5 @@ timeline:
   - {when: election(leader), within: 60s, ctl: "member remove ${n4.id} --command-timeout=3s", via: leader, as: further}
   - {after: cut.end + 3s}
 reaches:
-  - {at: cut, when: voters == 5}
+  - {at: cut, when: voters == 5, optional: true}   # some stores apply a change before it commits
   - {at: further, after: cut, when: election(leader)}

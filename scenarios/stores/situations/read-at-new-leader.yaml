@@ -11,7 +11,7 @@ probe: {put: 1s}
 timeline:
   - {at: 1s, link: leader -> followers, delay: 100ms, for: 1s}
   - {at: 1500ms, ctl: put a 1}
-  - {disk: {member: followers, slow: 100ms..250ms}, for: 6s, as: slow}
+  - {disk: {member: followers, slow: 100ms..250ms}, for: 30s, as: slow, optional: true}   # a store may use no disk
   - {crash: leader, for: 2s, until-recovered: true, as: down}
   - {after: down.end + 1s}
 reaches:

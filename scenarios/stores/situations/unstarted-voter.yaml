@@ -17,5 +17,6 @@ timeline:
   - {after: 2s, partition: {isolate: leader}, for: 1s, until-recovered: true, as: last}
   - {after: last.end}
 reaches:
-  - {after: down, before: cut, when: voters == 4 and (election(n1) or election(n2) or election(n3))}
+  # Some stores let a new member catch up before it votes.
+  - {after: down, before: cut, when: voters == 4 and (election(n1) or election(n2) or election(n3)), optional: true}
   - {after: cut, when: voters == 3}

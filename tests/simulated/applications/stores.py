@@ -64,7 +64,8 @@ class Hashicorp(Case):
         # All of that campaign but its sweeps, which take minutes.
         own = (HERE.parents[2] / "scenarios/stores").iterdir()
         said = self.quorate("campaign", *(f"stores/{path.stem}" for path in sorted(own) if path.suffix != ".include"), "raft/any-store",
-                            *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1", *third(2))
+                            *ON, "--program", "new=./driver", "--jobs", "1", *third(2),
+                            "--seeds", "1..5" if "QUORATE_ALL" in os.environ else "1..1")  # some situations need luck
         self.assertNotIn("NOT run", said)
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))

@@ -167,7 +167,7 @@ class Commands(Case):
         said = self.quorate("run", self.scenario(), "--on", "quorated", "--interactive", input=typed)
         self.assertIn('unknown member "n9"', said)
         self.assertIn("\non: quorated\n", self.read("saved.yaml"))
-        self.assertRegex(self.quorate("run", "saved.yaml"), r"(?s)put a 1 \S+ +ok.*pause")
+        self.assertRegex(self.quorate("run", "saved.yaml", "--on", "quorated"), r"(?s)put a 1 \S+ +ok.*pause")
 
     def starve(self, typed):
         """Stops the runner for a while, then types the lines. Returns the exit code and the output."""

@@ -222,7 +222,7 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
     target_limit_nemesis(target, own, &removed);
     if (removed.len > 0) {
         buf_add_str(&removed, ": this platform does not support these random faults");
-        /* A swarm without `nemesis` picks from whatever the platform has. */
+        /* Without `nemesis`, the file names no kind of fault, so a missing one is no gap. */
         const bool is_optional = own->plan.is_optional || tree_get(s->root, "nemesis") == NULL;
         buf_add_str(&removed,
                     is_optional ? "" : "; remove them, or write `optional: true` in `nemesis`");

@@ -193,8 +193,8 @@ static void keep_printed(struct timeline *t, const struct step_state *st, const 
     command_row(st)->printed = text.len > 0 ? buf_cstr(&text) : NULL;
 }
 
-/* True if a random step has fired so far. A store also refuses requests in an outage, where etcd
- * leaves their outcome open, so there any fault counts. */
+/* True if an earlier random step or fault may explain a refused command. On a store, a scripted
+ * fault may too, because stores refuse requests during an outage, where etcd times out. */
 static bool may_be_refused(const struct timeline *t)
 {
     for (size_t i = 0; i < t->s->step_count; i++) {

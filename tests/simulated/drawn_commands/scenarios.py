@@ -101,7 +101,7 @@ class Stranger:
         faults = 0 if story == self.recovery else min(self.rng.choice([0, 1, 1, 2, 3]), len(self.members))
         steps += [self.fault(victim) for victim in self.rng.sample(self.members, faults)]
         for step in steps:
-            step["optional"] = True  # a drawn command may be refused, and a drawn fault may hit nobody
+            step["optional"] = True  # the server may refuse a random command, and a random fault may have no target
             if "ctl" in step and self.chance(0.6) and not any("\n" in word for word in step["ctl"]):
                 step["ctl"] = " ".join(word if "${" in word else shlex.quote(word) for word in step["ctl"])
         return steps

@@ -1,2 +1,2 @@
 quorate_module(journal DEPS system_interface rules scenario oracle invariants load engine client pb env base
-    LIBS ctl)
+    LIBS ctl secrets)

@@ -4,6 +4,7 @@
 #include "client/event.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
+#include "secrets/secrets.h"
 
 /* An AuthenticateRequest with the name "root" and the password "***". */
 #define HIDDEN_LOGIN "\x0a\x04root\x12\x03***"
@@ -52,8 +53,9 @@ const char *root_login_password(const struct root_login *login)
     return NULL;
 }
 
-/* Returns a copy of root's password in a request that has one; otherwise NULL. */
-static char *password_in(const struct client_event *event, struct mem *mem)
+/* Returns a copy of root's password in a request that has one; otherwise NULL. The password of any
+ * user in a script's request is a secret. */
+static char *password_in(const struct client_event *event, bool is_of_script, struct mem *mem)
 {
     const ProtobufCMessageDescriptor *type = event->method->request;
     const ProtobufCFieldDescriptor *field =
@@ -68,6 +70,9 @@ static char *password_in(const struct client_event *event, struct mem *mem)
            (char *)request + protobuf_c_message_descriptor_get_field_by_name(type, "name")->offset,
            sizeof(name));
     memcpy(&password, (char *)request + field->offset, sizeof(password));
+    if (is_of_script) {
+        secrets_find_in_request(name, password);
+    }
     char *copy = strcmp(name, "root") == 0 && *password != '\0' ? text_copy(mem, password) : NULL;
     pb_free(mem, request);
     return copy;
@@ -82,7 +87,7 @@ void root_login_note_script(struct root_login *login, const struct client_event 
 {
     const bool changes = event->method == &client_user_change_password;
     char *password = NULL;
-    if (event->kind == CLIENT_QUEUED && (password = password_in(event, login->mem)) != NULL) {
+    if (event->kind == CLIENT_QUEUED && (password = password_in(event, true, login->mem)) != NULL) {
         map_put(&login->requests, (uintptr_t)event->call, password);
         login->open_changes += changes;
     } else if (is_end(event) &&
@@ -132,7 +137,7 @@ struct slice root_login_note_own(struct root_login *login, enum call_source sour
         note_end(login, event);
     }
     char *password = event->kind == CLIENT_QUEUED && event->method == &client_authenticate
-                         ? password_in(event, login->mem)
+                         ? password_in(event, false, login->mem)
                          : NULL;
     const bool is_secret = password != NULL && find_candidate(login, password) < login->count;
     if (is_secret && source != SOURCE_COMMAND) {

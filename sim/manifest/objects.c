@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "reading.h"
 #include "scenario/documents.h"
+#include "secrets/secrets.h"
 
 #define OBJECTS_MAX    4096
 #define KEY_BYTES_MAX  253
@@ -55,6 +56,9 @@ static void read_data(struct reading *r, struct tree *map, bool is_encoded)
         } else if (is_encoded) {
             map->items[value_index]->text = buf_cstr(&bytes);
             map->items[value_index]->len = bytes.len;
+        }
+        if (strcmp(r->current->kind, "Secret") == 0) {
+            secrets_find_in_entry(slice_str(key->text), slice_of(value->text, value->len));
         }
     }
 }

@@ -1,6 +1,7 @@
 /* The table in the output of a run: a row for each event of interest, and beside it the number of
  * voters, the size of a quorum, and the number of members that ran. */
 #include "impl.h"
+#include "secrets/secrets.h"
 
 #include "arrivals.h"
 #include "base/duration.h"
@@ -63,8 +64,11 @@ static void print_row(struct printing *t, const struct row *row, const char *tex
                       const char *detail)
 {
     struct buf line;
+    struct buf hidden = {.mem = t->journal->mem};
     size_t bytes = 0;
     buf_init(&line, t->journal->mem);
+    secrets_hide(SECRETS_TEXT, slice_str(text), &hidden); /* before the numbers divide one */
+    text = buf_cstr(&hidden);
     begin_line(t, row, &line);
     /* A long name leaves less space for the text of the row. */
     size_t used = print_columns(buf_slice(&line));
@@ -78,6 +82,7 @@ static void print_row(struct printing *t, const struct row *row, const char *tex
     if (detail != NULL && *detail != '\0') {
         print_detail(t, detail);
     }
+    buf_fini(&hidden);
     buf_fini(&line);
 }
 

@@ -1,1 +1,1 @@
-quorate_module(platform DEPS engine fault rafthttp env base LIBS agent)
+quorate_module(platform DEPS engine fault rafthttp env base LIBS agent secrets)

@@ -4,6 +4,7 @@
 #include "fault/lacks.h"
 #include "platform/agent_ops.h"
 #include "platform/ops.h"
+#include "secrets/secrets.h"
 
 _Static_assert(AGENT_SERVER_PORT == AGENT_SSH_PORT && AGENT_SPAWN_FAILED == AGENT_NO_EXEC, "");
 
@@ -59,6 +60,7 @@ static void order_command(struct agent *agent, enum frame_kind kind, const char 
     for (const char *const *var = command->vars; *var != NULL; var++) {
         add_text(&payload, *var);
     }
+    secrets_find_in_exec(buf_slice(&payload));
     /* So many bytes make the exec fail, as all of them would. */
     payload.len = payload.len < AGENT_PAYLOAD_MAX ? payload.len : AGENT_PAYLOAD_MAX;
     ops_of(agent)->order(agent, frame, buf_slice(&payload));

@@ -6,12 +6,13 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
-#include "secrets/secrets.h"
+#include "impl.h"
 
-#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
-#define BLANKS       " \t\n"
-#define NESTING_MAX  4      /* of scripts in the words of scripts */
-#define EXPANSION    '\x01' /* stands in a word for a part that the shell fills in */
+#define NAME_LETTERS    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+#define BLANKS          " \t\n"
+#define LOGIN_BYTES_MAX 1024
+#define NESTING_MAX     4      /* of scripts in the words of scripts */
+#define EXPANSION       '\x01' /* stands in a word for a part that the shell fills in */
 
 static void add(struct slice name, struct slice marker, struct slice value,
                 enum secrets_scope scope)
@@ -20,21 +21,41 @@ static void add(struct slice name, struct slice marker, struct slice value,
         marker = slice_from(marker, (size_t)at + 1);
     }
     const bool is_known = slice_find(value, EXPANSION) < 0;
-    if (is_known && (scope == SECRETS_ALL || !secrets_value_is_weak(value))) {
+    if (is_known && scope == SECRETS_SEEN) {
+        secrets_add_seen(name, marker, value);
+    } else if (is_known && (scope == SECRETS_ALL || !secrets_value_is_weak(value))) {
         secrets_add(name, marker, value);
     }
 }
 
-/* Takes USER:PASSWORD. */
+/* Takes USER:PASSWORD. The format in `date -u +%H:%M:%S` is none. */
 static void find_in_login(struct slice login, enum secrets_scope scope)
 {
     const ptrdiff_t colon = slice_find(login, ':');
     char name[80];
-    if (colon >= 0) {
+    if (colon >= 0 && login.ptr[0] != '+') {
         fmt(name, sizeof(name), "%.*s_PASSWORD", (int)MIN(colon, 60), (const char *)login.ptr);
         add(slice_str(name), slice_of(login.ptr, (size_t)colon + 1),
             slice_from(login, (size_t)colon + 1), scope);
     }
+}
+
+/* A program that has taken the URL apart has the password without %XX. */
+static void find_in_url_login(struct slice login, enum secrets_scope scope)
+{
+    char plain[LOGIN_BYTES_MAX];
+    size_t len = 0;
+    for (size_t i = 0; i < login.len && len < sizeof(plain); i++) {
+        char digits[3] = "";
+        if (login.ptr[i] == '%' && i + 2 < login.len && isxdigit(login.ptr[i + 1]) &&
+            isxdigit(login.ptr[i + 2])) {
+            memcpy(digits, login.ptr + i + 1, 2);
+            i += 2;
+        }
+        plain[len++] = (char)(*digits != '\0' ? strtol(digits, NULL, 16) : login.ptr[i]);
+    }
+    find_in_login(login, scope);
+    find_in_login(slice_of(plain, len), scope);
 }
 
 static void find_in_urls(struct slice text, enum secrets_scope scope)
@@ -45,7 +66,7 @@ static void find_in_urls(struct slice text, enum secrets_scope scope)
         for (size_t i = 0; i < text.len && strchr("/ \n", text.ptr[i]) == NULL; i++) {
             login_len = text.ptr[i] == '@' ? i : login_len;
         }
-        find_in_login(slice_of(text.ptr, login_len), scope);
+        find_in_url_login(slice_of(text.ptr, login_len), scope);
     }
 }
 
@@ -97,6 +118,16 @@ void secrets_find_in_template(struct slice name, struct slice value)
     mem_pool_free(pool);
 }
 
+void secrets_find_in_request(const char *user, const char *password)
+{
+    char marker[80];
+    char name[80];
+    fmt(marker, sizeof(marker), "%.60s:", user);
+    fmt(name, sizeof(name), "%.60s_PASSWORD", user);
+    secrets_add_seen(slice_str(name), slice_str(marker), slice_str(password));
+    secrets_add_seen(slice_str(name), slice_str("password"), slice_str(password)); /* in JSON */
+}
+
 /* Command lines ---------------------------------------------------------------------------------*/
 
 struct command {
@@ -136,6 +167,8 @@ static void find_in_word(struct command *c, const char *word)
     const bool is_script = follows_option && last[1] != '-' && text_ends_with(last, "c");
     if (strcmp(c->before[1], "user") == 0 && strcmp(last, "add") == 0) {
         find_in_login(slice_str(word), c->scope);
+    } else if (text_ends_with(c->before[1], "sshpass") && strcmp(last, "-p") == 0) {
+        add(slice_str("SSHPASS"), slice_str("sshpass -p"), slice_str(word), c->scope);
     } else if (strncmp(word, "-u", 2) == 0 && word[strcspn(word, "=: ")] == ':') {
         find_in_login(slice_str(word + 2), c->scope);
     } else if (follows_option && !is_script && *word != '-') {
@@ -220,6 +253,59 @@ void secrets_find_in_script(const char *script, enum secrets_scope scope)
     if (strpbrk(script, "=:-") != NULL) {
         find_in_script(script, scope, 0);
     }
+}
+
+void secrets_find_in_exec(struct slice words)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct command c = {SECRETS_SEEN, 0, {"", ""}};
+    while (words.len > 0) {
+        find_in_word(&c, text_copy_slice(mem_pool_mem(pool), slice_cut(&words, '\0')));
+    }
+    mem_pool_free(pool);
+}
+
+void secrets_find_in_output(const char *line)
+{
+    const size_t depth = strspn(line, "+");
+    if (depth > 0 && line[depth] == ' ') {
+        secrets_find_in_script(line + depth, SECRETS_SEEN);
+    }
+}
+
+/* Kubernetes Secrets ----------------------------------------------------------------------------*/
+
+/* For a key or value in a line of YAML or JSON. */
+static struct slice unquoted(struct slice text)
+{
+    text = text_trim(text);
+    text.len -= slice_ends_with(text, "\",") ? 1 : 0;
+    const bool is_quoted = text.len >= 2 && strchr("\"'", text.ptr[0]) != NULL &&
+                           text.ptr[text.len - 1] == text.ptr[0];
+    return is_quoted ? slice_of(text.ptr + 1, text.len - 2) : text;
+}
+
+/* A Secret may also hold a user's name, or settings of etcd for `envFrom`. */
+void secrets_find_in_entry(struct slice key, struct slice value)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    value = text_trim(value);
+    const bool is_file = slice_find(value, '\n') >= 0;
+    const bool is_setting =
+        slice_starts_with(key, "ETCD_") || names_user(key) || secrets_name_is_harmless(key);
+    if (!is_file && !is_setting && !is_choice(value)) {
+        add(key, key, value, SECRETS_ALL);
+    }
+    secrets_find_in_setting(key, value, SECRETS_ALL);
+    for (struct slice rest = value; is_file && rest.len > 0;) {
+        struct slice line = text_line(&rest);
+        secrets_find_in_script(text_copy_slice(mem_pool_mem(pool), line), SECRETS_ALL);
+        const struct slice name = unquoted(slice_cut(&line, ':'));
+        if (slice_starts_with(line, " ") && slice_find(name, ' ') < 0) {
+            secrets_find_in_template(name, unquoted(line));
+        }
+    }
+    mem_pool_free(pool);
 }
 
 /* Commands of etcdctl ---------------------------------------------------------------------------*/

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "impl.h"
 
-#define CUT_BYTES_MIN 4 /* of the beginning of a value, before "..." */
+#define CUT_BYTES_MIN   4 /* of the beginning of a value, before "..." */
+#define ESCAPE_STARTS   "\\&%'+"
+#define BASE64_REST_MAX 3 /* letters after those of a value, with its last bits and a line feed */
 
 /* Each function that returns a length returns 0 if the text does not begin with what it looks for.
  */
@@ -19,6 +21,11 @@ static size_t length_of(struct slice text, const char *start)
         return 0;
     }
     return strncasecmp((const char *)text.ptr, start, len) == 0 ? len : 0;
+}
+
+static bool is_among(uint8_t c, const char *bytes)
+{
+    return c != '\0' && strchr(bytes, c) != NULL;
 }
 
 static size_t backslashes_length(struct slice text)
@@ -36,8 +43,11 @@ static size_t named_length(struct slice text, uint8_t c)
     static const struct {
         uint8_t c;
         const char *form;
-    } forms[] = {{'&', "&amp;"},  {'<', "&lt;"},   {'>', "&gt;"},    {'"', "&quot;"},
-                 {'\'', "&#39;"}, {'\'', "'\\''"}, {'\'', "'\\\\''"}};
+    } forms[] = {{'&', "&amp;"},    {'<', "&lt;"},     {'>', "&gt;"},
+                 {'"', "&quot;"},   {'\'', "&#39;"},   {'\'', "'\\''"},
+                 {'\'', "'\\\\''"}, {'\'', "'\"'\"'"}, {'\'', "'\\\"'\\\"'"},
+                 {'\'', "&#x27;"},  {'\'', "&apos;"},  {'"', "&#34;"},
+                 {' ', "+"}};
     char percent[4];
     for (size_t i = 0; i < COUNT(forms); i++) {
         if (forms[i].c == c && length_of(text, forms[i].form) > 0) {
@@ -58,8 +68,35 @@ static size_t escaped_length(struct slice text, uint8_t c)
     if (text.len > 0 && text.ptr[0] == (c == '\n' ? 'n' : c == '\t' ? 't' : c)) {
         return 1;
     }
-    fmt(code, sizeof(code), length_of(text, "u") > 0 ? "u%04x" : "x%02x", c);
+    fmt(code, sizeof(code), "%03o", c);
+    if (length_of(text, code) == 0) {
+        fmt(code, sizeof(code), length_of(text, "u") > 0 ? "u%04x" : "x%02x", c);
+    }
     return length_of(text, code);
+}
+
+static size_t unit_length(struct slice text, uint32_t unit)
+{
+    char code[16];
+    const size_t backslashes = backslashes_length(text);
+    fmt(code, sizeof(code), "u%04x", (unsigned)unit);
+    const size_t len = length_of(slice_from(text, backslashes), code);
+    return backslashes > 0 && len > 0 ? backslashes + len : 0;
+}
+
+/* For a character of several bytes, as the one or two \uXXXX of JSON. */
+static size_t character_length(struct slice text, struct slice character)
+{
+    uint32_t point = character.ptr[0] & 0x7FU >> character.len;
+    for (size_t i = 1; i < character.len; i++) {
+        point = point << 6 | (character.ptr[i] & 0x3FU);
+    }
+    if (point < 0x10000) {
+        return unit_length(text, point);
+    }
+    const size_t high = unit_length(text, 0xD800 + ((point - 0x10000) >> 10));
+    const size_t low = unit_length(slice_from(text, high), 0xDC00 + (point & 0x3FF));
+    return high > 0 && low > 0 ? high + low : 0;
 }
 
 /* For one byte of a value. Text that is quoted twice has several backslashes. */
@@ -73,7 +110,7 @@ static size_t byte_length(struct slice text, uint8_t c)
         const size_t len = c == '\\' ? 0 : escaped_length(slice_from(text, backslashes), c);
         return c == '\\' || len > 0 ? backslashes + len : 0;
     }
-    const size_t named = strchr("&%'", text.ptr[0]) != NULL ? named_length(text, c) : 0;
+    const size_t named = is_among(text.ptr[0], ESCAPE_STARTS) ? named_length(text, c) : 0;
     return MAX(named, text.ptr[0] == c ? 1U : 0U);
 }
 
@@ -87,15 +124,31 @@ static size_t line_break_length(struct slice text)
     return len;
 }
 
+/* YAML and SQL write an apostrophe twice. */
+static bool is_doubled_quote(struct slice text, const char *value)
+{
+    return value[0] == '\'' && value[1] != '\'' && value[1] != '\0' && length_of(text, "''") > 0;
+}
+
 static size_t value_length(struct slice text, const char *value)
 {
     size_t len = 0;
+    if (text.ptr[0] != (uint8_t)value[0] &&
+        (isalnum((uint8_t)value[0]) || !is_among(text.ptr[0], ESCAPE_STARTS))) {
+        return 0;
+    }
     for (size_t i = 0; value[i] != '\0';) {
         const struct slice rest = slice_from(text, len);
         const size_t byte = byte_length(rest, (uint8_t)value[i]);
         const size_t line_break = i > 0 ? line_break_length(rest) : 0;
-        if (byte > 0) {
-            len += byte;
+        const size_t width =
+            (uint8_t)value[i] >= 0xC0 ? slice_utf8_length(slice_str(value + i)) : 0;
+        const size_t character = width > 0 ? character_length(rest, slice_of(value + i, width)) : 0;
+        if (character > 0) {
+            len += character;
+            i += width;
+        } else if (byte > 0) {
+            len += is_doubled_quote(rest, value + i) ? 2 : byte;
             i += value[i] == '\\' ? strspn(value + i, "\\") : 1;
         } else if (line_break > 0) {
             len += line_break;
@@ -106,6 +159,26 @@ static size_t value_length(struct slice text, const char *value)
         }
     }
     return len;
+}
+
+/* Includes the rest of the encoded text if that ends with the value. */
+static size_t base64_length(struct slice text, const struct secret *secret)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < COUNT(secret->base64) && len == 0 && !secret->is_weak; i++) {
+        len = value_length(text, secret->base64[i]);
+    }
+    size_t end = len;
+    while (len > 0 && end < text.len && (isalnum(text.ptr[end]) || is_among(text.ptr[end], "+/"))) {
+        end++;
+    }
+    if (len == 0 || end - len > BASE64_REST_MAX) {
+        return len;
+    }
+    while (end < text.len && text.ptr[end] == '=') {
+        end++;
+    }
+    return end;
 }
 
 static bool is_in_word(struct slice text, size_t at)
@@ -141,18 +214,19 @@ static bool is_meant(const struct secret *secret, struct slice text, size_t at, 
 
 struct secret_match secrets_next_match(struct slice text, size_t from)
 {
-    struct secret_match best = {NULL, text.len, 0};
+    struct secret_match best = {NULL, text.len, 0, ""};
     for (size_t at = from; at < text.len && best.secret == NULL && secrets_at(0) != NULL; at++) {
         const bool is_name = at > 0 && text.ptr[at - 1] == '$';
         const struct secret *secret;
         for (size_t i = 0; (secret = secrets_at(i)) != NULL; i++) {
             const struct slice rest = slice_from(text, at);
-            const bool may_begin =
-                rest.ptr[0] == (uint8_t)secret->value[0] || !isalnum(rest.ptr[0]);
-            const size_t len = may_begin ? value_length(rest, secret->value) : 0;
+            const size_t len = value_length(rest, secret->value);
+            const size_t encoded = base64_length(rest, secret);
             const bool is_hidden = is_name && slice_starts_with(rest, secret->name);
             if (len > best.len && !is_hidden && is_meant(secret, text, at, len)) {
-                best = (struct secret_match){secret, at, len};
+                best = (struct secret_match){secret, at, len, ""};
+            } else if (encoded > best.len) {
+                best = (struct secret_match){secret, at, encoded, "_BASE64"};
             }
         }
     }
@@ -176,7 +250,7 @@ void secrets_shell_word(struct buf *out, const char *before, const char *word)
             text_shell_word(out, text_copy_slice(mem, slice_of(text.ptr + done, match.at - done)));
         }
         if (match.secret != NULL) {
-            buf_printf(out, "\"$%s\"", match.secret->name);
+            buf_printf(out, "\"$%s%s\"", match.secret->name, match.suffix);
         }
         done = match.at + match.len;
     } while (done < text.len);

@@ -4,19 +4,24 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/base64.h"
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
-#include "secrets/secrets.h"
+#include "impl.h"
 
 #define NAME_BYTES_MAX    128
 #define STRONG_BYTES_MIN  6
 #define STRONG_DIGITS_MIN 9
+#define SEEN_MAX          10000 /* a program can make up any number */
+#define SEEN_BYTES_MAX    8192
 
 static struct {
     struct mem_pool *pool;
     ARRAY(struct secret) list;
+    size_t seen;
+    size_t unkept;
 } known;
 
 /* Writes the name as that of a shell variable. Of a long one, only the end is kept. */
@@ -42,30 +47,35 @@ static bool matches_any(const char *name, const char *const *patterns, size_t co
     return false;
 }
 
-bool secrets_name_marks_one(struct slice name)
+/* etcd's cluster token is a name. */
+bool secrets_name_is_harmless(struct slice name)
 {
-    static const char *const marks[] = {"*PASSWORD*",    "*PASSWD*",      "*PASSPHRASE*",
-                                        "*SECRET*",      "*TOKEN",        "*TOKEN_*",
-                                        "*CREDENTIAL*",  "PASS",          "*_PASS",
-                                        "*_PASS_[0-9]*", "*_PW",          "*_PWD",
-                                        "*APIKEY*",      "*API_KEY*",     "*ACCESS_KEY*",
-                                        "*PRIVATE_KEY*", "*SIGNING_KEY*", "*ENCRYPTION_KEY*"};
-    /* These only say something about a secret. etcd's cluster token is a name. */
-    static const char *const others[] = {"*FILE",
-                                         "*PATH",
-                                         "*_DIR",
-                                         "*NAME",
-                                         "*_URL",
-                                         "*_TTL",
-                                         "*TIMEOUT",
-                                         "*LENGTH",
-                                         "*_STDIN",
-                                         "NO_*",
-                                         "*INITIAL_CLUSTER_TOKEN"};
+    static const char *const patterns[] = {"*FILE",
+                                           "*PATH",
+                                           "*_DIR",
+                                           "*NAME",
+                                           "*_URL",
+                                           "*_TTL",
+                                           "*TIMEOUT",
+                                           "*LENGTH",
+                                           "*_STDIN",
+                                           "NO_*",
+                                           "*INITIAL_CLUSTER_TOKEN"};
     char spelled[NAME_BYTES_MAX];
     spell_as_variable(name, spelled);
-    return matches_any(spelled, marks, COUNT(marks)) &&
-           !matches_any(spelled, others, COUNT(others));
+    return matches_any(spelled, patterns, COUNT(patterns));
+}
+
+bool secrets_name_marks_one(struct slice name)
+{
+    static const char *const marks[] = {
+        "*PASSWORD*", "*PASSWD*",     "*PASSPHRASE*",  "*SECRET*",      "*TOKEN",
+        "*TOKEN_*",   "*CREDENTIAL*", "PASS",          "*_PASS",        "*_PASS_[0-9]*",
+        "PW",         "*_PW",         "*_PWD",         "SSHPASS",       "*APIKEY*",
+        "*API_KEY*",  "*ACCESS_KEY*", "*PRIVATE_KEY*", "*SIGNING_KEY*", "*ENCRYPTION_KEY*"};
+    char spelled[NAME_BYTES_MAX];
+    spell_as_variable(name, spelled);
+    return matches_any(spelled, marks, COUNT(marks)) && !secrets_name_is_harmless(name);
 }
 
 bool secrets_value_is_weak(struct slice value)
@@ -94,27 +104,34 @@ static struct slice exported_name(struct slice value)
     return slice_str("");
 }
 
-static bool is_taken(const char *name)
+/* Returns 1 for the stem itself, N for STEM_N, and 0 for any other name. */
+static uint64_t number_of(const char *name, const char *stem)
 {
-    ARRAY_EACH (secret, known.list) {
-        if (strcmp(secret->name, name) == 0) {
-            return true;
-        }
+    uint64_t number = 0;
+    if (!slice_starts_with(slice_str(name), stem)) {
+        return 0;
     }
-    return false;
+    name += strlen(stem);
+    if (*name == '\0') {
+        return 1;
+    }
+    return *name == '_' && slice_to_u64(slice_str(name + 1), &number) == 0 ? number : 0;
 }
 
 static const char *new_name(struct slice wanted, struct slice value, struct mem *mem)
 {
     const struct slice exported = exported_name(value);
-    char stem[NAME_BYTES_MAX];
-    char name[NAME_BYTES_MAX + 24];
-    spell_as_variable(exported.len > 0 ? exported : wanted, stem);
-    fmt(name, sizeof(name), "%s", *stem != '\0' ? stem : "SECRET");
-    for (size_t number = 2; is_taken(name); number++) {
-        fmt(name, sizeof(name), "%s_%zu", *stem != '\0' ? stem : "SECRET", number);
+    char spelled[NAME_BYTES_MAX];
+    spell_as_variable(exported.len > 0 ? exported : wanted, spelled);
+    const char *stem = *spelled != '\0' ? spelled : "SECRET";
+    bool is_taken = false;
+    uint64_t last = 0;
+    ARRAY_EACH (secret, known.list) {
+        is_taken |= strcmp(secret->name, stem) == 0;
+        last = MAX(last, number_of(secret->name, stem));
     }
-    return text_copy(mem, name);
+    return is_taken ? text_printf(mem, "%s_%llu", stem, (unsigned long long)last + 1)
+                    : text_copy(mem, stem);
 }
 
 /* True for a text such as $DB_PASSWORD, which already stands for a secret. */
@@ -126,32 +143,107 @@ static bool is_name_of_secret(struct slice value)
            secrets_name_marks_one(value);
 }
 
-void secrets_add(struct slice name, struct slice marker, struct slice value)
+/* A letter stands for six bits, so those at both ends may depend on the bytes beside the value. */
+static const char *base64_after(size_t others, struct slice value, struct mem *mem)
+{
+    struct buf bytes = {.mem = mem};
+    struct buf letters = {.mem = mem};
+    buf_add(&bytes, "..", others);
+    buf_add_slice(&bytes, value);
+    base64_add(&letters, buf_slice(&bytes), BASE64_STANDARD);
+    letters.len = bytes.len * 8 / 6;
+    buf_fini(&bytes);
+    return buf_cstr(&letters) + (others * 8 + 5) / 6;
+}
+
+static void keep(struct secret *secret)
+{
+    known.unkept -= secret->is_kept ? 0 : 1;
+    secret->is_kept = true;
+}
+
+/* Returns the entry of the list; NULL: the value is no secret. */
+static struct secret *add(struct slice name, struct slice marker, struct slice value, bool is_seen)
 {
     const bool is_weak = secrets_value_is_weak(value);
     const char *same_name = NULL;
     if (value.len == 0 || is_name_of_secret(value) || slice_find(value, '\0') >= 0) {
-        return;
+        return NULL;
     }
-    ARRAY_EACH (secret, known.list) {
+    for (size_t i = 0; i < known.list.count; i++) {
+        struct secret *secret = &known.list.items[i];
         if (slice_eq_str(value, secret->value)) {
             if (!is_weak || slice_eq_str(marker, secret->marker)) {
-                return;
+                return secret;
             }
             same_name = secret->name;
         }
     }
     known.pool = known.pool != NULL ? known.pool : mem_pool_new(UINT64_MAX, -1);
     struct mem *mem = mem_pool_mem(known.pool);
-    const struct secret secret = {.name =
-                                      same_name != NULL ? same_name : new_name(name, value, mem),
-                                  .marker = text_copy_slice(mem, marker),
-                                  .value = text_copy_slice(mem, value),
-                                  .is_weak = is_weak};
+    struct secret secret = {.name = same_name != NULL ? same_name : new_name(name, value, mem),
+                            .marker = text_copy_slice(mem, marker),
+                            .value = text_copy_slice(mem, value),
+                            .is_weak = is_weak,
+                            .is_seen = is_seen};
+    for (size_t i = 0; i < COUNT(secret.base64) && !is_weak; i++) {
+        secret.base64[i] = base64_after(i, value, mem);
+    }
+    known.seen += is_seen ? 1 : 0;
+    known.unkept++;
     *ARRAY_PUSH(mem, known.list) = secret;
+    return &known.list.items[known.list.count - 1];
+}
+
+void secrets_add(struct slice name, struct slice marker, struct slice value)
+{
+    struct secret *secret = add(name, marker, value, false);
+    if (secret != NULL) {
+        keep(secret);
+    }
+}
+
+void secrets_add_seen(struct slice name, struct slice marker, struct slice value)
+{
+    if (known.seen < SEEN_MAX && value.len <= SEEN_BYTES_MAX) {
+        (void)add(name, marker, value, true);
+    }
 }
 
 const struct secret *secrets_at(size_t index)
 {
     return index < known.list.count ? &known.list.items[index] : NULL;
+}
+
+bool secrets_have_unkept(void)
+{
+    return known.unkept > 0;
+}
+
+void secrets_keep_occurring(struct slice text)
+{
+    struct secret_match match = {0};
+    while (known.unkept > 0 && (match = secrets_next_match(text, match.at + match.len)).len > 0) {
+        keep(&known.list.items[match.secret - known.list.items]);
+    }
+}
+
+void secrets_pack(struct slice text, struct buf *out)
+{
+    struct secret_match match = {0};
+    while (known.seen > 0 && (match = secrets_next_match(text, match.at + match.len)).len > 0) {
+        const char *const parts[] = {match.secret->name, match.secret->marker, match.secret->value};
+        for (size_t i = 0; i < COUNT(parts) && match.secret->is_seen; i++) {
+            buf_add(out, parts[i], strlen(parts[i]) + 1);
+        }
+    }
+}
+
+void secrets_unpack(struct slice packed)
+{
+    while (packed.len > 0) {
+        const struct slice name = slice_cut(&packed, '\0');
+        const struct slice marker = slice_cut(&packed, '\0');
+        secrets_add(name, marker, slice_cut(&packed, '\0'));
+    }
 }

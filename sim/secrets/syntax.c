@@ -53,7 +53,7 @@ static void hide_to(struct document *d, size_t end, unit_fn *unit_length)
         for (size_t next; (next = d->at + unit_length(slice_from(text, d->at))) <= match.at;) {
             copy_to(d, next);
         }
-        buf_printf(d->out, "$%s", match.secret->name);
+        buf_printf(d->out, "$%s%s", match.secret->name, match.suffix);
         while (d->at < match.at + match.len) {
             d->at += unit_length(slice_from(text, d->at));
         }

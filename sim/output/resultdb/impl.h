@@ -13,6 +13,7 @@ struct resultdb {
     /* prepared statement that adds a line to the collected trace; NULL: no trace is collected */
     sqlite3_stmt *collect;
     sqlite3_stmt *rivals; /* prepared statement of resultdb_place; NULL: not yet */
+    int64_t written_run;  /* between resultdb_begin and resultdb_end */
     size_t saved_secrets; /* how many of this process's the file has */
     bool begun;
     bool present;  /* true if the file has the run that was begun, so that its rows are dropped */

@@ -210,6 +210,7 @@ int resultdb_begin(struct resultdb *store, const char *id, const struct resultdb
         (collected && resultdb_take_lines(store, *run) != 0)) {
         return resultdb_fail(store);
     }
+    store->written_run = *run;
     resultdb_libraries_write(store, *run);
     return 0;
 }
@@ -222,6 +223,9 @@ const char *resultdb_id(struct resultdb *store)
 int resultdb_end(struct resultdb *store)
 {
     ASSERT(store->begun);
+    if (store->err == 0 && !store->present) {
+        resultdb_save_secrets_of_run(store, store->written_run);
+    }
     if (store->err != 0 || resultdb_sql(store, "COMMIT") != 0) {
         (void)resultdb_fail(store);
         (void)resultdb_sql(store, "ROLLBACK");

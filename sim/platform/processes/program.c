@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "impl.h"
+#include "secrets/secrets.h"
 
 #define OUTPUT_KEPT                                                                 \
     ((size_t)1 << 20)    /* bytes at the end of the output; the trace has all of it \
@@ -127,6 +128,7 @@ static void end_line(struct real_task *t)
     if (!t->external) {
         shortages_read(t, buf_cstr(out) + from);
     }
+    secrets_find_in_output(buf_cstr(out) + from);
     if (!p->finished && engine_traced(&p->engine)) {
         loop_enter(p);
         /* engine_trace would shorten the line. */
@@ -293,6 +295,8 @@ bool program_start(struct real_task *t, const struct task_start *start)
         options.hidden = "ETCD_"; /* the user's settings for another cluster */
         options.dir = machine_of(t)->dir;
         options.prepare = p->options.target->seccomp_err == 0 ? syncs_intercept : NULL;
+    } else {
+        secrets_find_in_words((const char *const *)environ, SECRETS_SEEN); /* it inherits these */
     }
     t->external = start->external;
     t->killed = false;

@@ -7,6 +7,7 @@
 #include "impl.h"
 #include "native/channel.h"
 #include "platform/agent_ops.h"
+#include "secrets/secrets.h"
 
 struct installation {
     struct native_installation native;
@@ -59,6 +60,7 @@ static void begin(struct agent *agent, const struct frame *frame, struct slice p
     agent->command.user = frame->user;
     agent->command.directory = cut_text(mem, &payload);
     agent->program = cut_text(mem, &payload);
+    secrets_find_in_exec(payload);
     agent->command.args = cut_list(mem, &payload, (size_t)frame->number);
     agent->command.vars = cut_list(mem, &payload, SIZE_MAX);
     if (agent->command.args[0] != NULL) {

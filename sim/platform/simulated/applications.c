@@ -4,6 +4,7 @@
 #include "impl.h"
 #include "platform/stand_in.h"
 #include "scenario/target.h"
+#include "secrets/secrets.h"
 
 #define WHY_MAX 512
 
@@ -92,6 +93,7 @@ static struct stand_in *stand_in_of(const struct simulated *sim, const struct no
 static void on_server_executed(struct node *node, const struct native_server_exec *exec, void *data)
 {
     struct stand_in *stand_in = stand_in_of(data, node);
+    secrets_find_in_exec(exec->text);
     stand_in->executed(stand_in, &(struct server_exec){exec->process, exec->user, exec->text,
                                                        exec->arg_count, exec->directory, exec->path,
                                                        exec->other_binary, exec->wants_log});

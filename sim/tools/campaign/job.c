@@ -22,6 +22,7 @@
 #include "runner/failpoints.h"
 #include "runner/moments.h"
 #include "scenario/driver.h"
+#include "secrets/secrets.h"
 #include "shipped/shipped.h"
 #include "storing.h"
 
@@ -208,6 +209,7 @@ static void add_disarmed(const struct journal *journal, struct buf *out)
 
 void job_report(struct campaign *c, const struct job *job, struct run *run, struct buf *out)
 {
+    const size_t start = out->len;
     const struct run_options options = run_journal(run)->options;
     struct buf reason = {.mem = out->mem};
     struct run_summary sum = run_summary(run);
@@ -277,6 +279,10 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     if (c->options.sink != NULL && c->options.sink->describe != NULL) {
         c->options.sink->describe(run, &reason);
     }
+    buf_add_u32(out, (uint32_t)reason.len);
+    buf_add_slice(out, buf_slice(&reason));
+    buf_clear(&reason);
+    secrets_pack(slice_from(buf_slice(out), start), &reason);
     buf_add_u32(out, (uint32_t)reason.len);
     buf_add_slice(out, buf_slice(&reason));
     add_figures(out, run_journal(run), figures);
@@ -402,6 +408,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     buf_add_slice(&out->responses, read_bytes(&r, read_u32(&r)));
     buf_init(&out->description, mem);
     buf_add_slice(&out->description, read_bytes(&r, read_u32(&r)));
+    secrets_unpack(read_bytes(&r, read_u32(&r)));
     take_figures(mem, &r, &out->figures);
     take_figures(mem, &r, &out->part);
     struct slice counts = read_bytes(&r, hits);

@@ -27,7 +27,10 @@ static void add_row(struct runbook_table *table, const struct journal *journal,
 {
     struct buf changes = {.mem = table->mem};
     const int64_t reached_ns = journal->runbook->reached_ns.items[table->rows.count];
+    struct buf text = {.mem = table->mem};
     size_t files = 0;
+    /* The table breaks a long word, and puts its cells between the parts. */
+    secrets_hide(SECRETS_TEXT, slice_str(command->text), &text);
     ARRAY_EACH (change, command->changes) {
         if (change->kind != CHANGE_FILE || ++files <= CHANGES_SHOWN) {
             buf_printf(&changes, "%s%s", text_comma(changes.len), change->what);
@@ -36,7 +39,7 @@ static void add_row(struct runbook_table *table, const struct journal *journal,
     }
     buf_add_str(&changes, files > CHANGES_SHOWN ? ", and changes further files" : "");
     *ARRAY_PUSH(table->mem, table->rows) = (struct table_row){
-        .text = text_copy(table->mem, command->text),
+        .text = buf_cstr(&text),
         .host = command->host != SIZE_MAX
                     ? text_copy(table->mem, journal->s->members[command->host].name)
                     : NULL,

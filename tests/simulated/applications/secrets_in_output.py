@@ -1,12 +1,16 @@
 """Passwords and tokens reach no output, and only private files: secrets_in_output.py QUORATE [TEST]."""
+import base64
 import contextlib
+import html
 import json
 import os
 import pathlib
 import re
+import shlex
 import sqlite3
 import sys
 import unittest
+from urllib.parse import quote_plus
 from xml.etree import ElementTree
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
@@ -147,6 +151,76 @@ class Files(Case):
         self.write("start.sh", f"DSN=https://bob:{MARK}-url@$HOST/\netcd --name a $DSN\n")
         said = self.quorate("run", self.write_scenario(FAILING), "--on=sim:etcd", "--config-file=start.sh", code=UNDECIDED)
         self.assertIn("bob:$BOB_PASSWORD@", said)
+
+
+class Scripts(Case):
+    """The values stand only in the user's files."""
+    RUNBOOK = "on: sim:etcd\nmembers: 1\nrunbook: {}\n"
+
+    def test_commands_that_a_runbook_executes(self):
+        self.write("key", f"{MARK}-key")
+        self.write("script.sh", f"""etcdctl --command-timeout=9s user add bob --new-user-password="$(cat key)"
+            ssh n1 "echo {MARK}-piped | etcdctl user add ann --interactive=false; touch /etc/ann"
+            sshpass -p {MARK}-ssh ssh n1 'date -u +%Y-%m-%dT%H:%M:%SZ >/etc/done'
+            etcdctl user add eve:q7; exit 1""")
+        said = self.quorate("run", self.write_scenario(self.RUNBOOK), "--db=r.db", "--verbose", "--", "sh", "script.sh",
+                            code=UNMET)
+        for part in "=$NEW_USER_PASSWORD", "echo $ANN_PASSWORD", "eve:$EVE_PASSWORD", "%H:%M:%SZ":
+            self.assertIn(part, said)
+        self.assertEqual(self.private_files(), {"key", "script.sh"})  # the results file does not need them
+
+    def test_the_table_of_a_runbook_does_not_break_one(self):
+        self.write("script.sh", f"etcdctl user add bob:{'x' * 40}{MARK * 40}")
+        for form in [], ["--json"]:
+            said = self.quorate("runbook", "--jobs=1", "--members=1", "--faults=interrupt", *form, "--", "sh", "script.sh")
+            self.assertIn("bob:$BOB_PASSWORD", said)
+        self.assertEqual(self.private_files(), {"script.sh"})
+
+    def test_the_environment_file_of_a_unit(self):
+        self.write("env", f"ETCD_HEARTBEAT_INTERVAL=x\nBACKUP_TOKEN={MARK}-unit\n")
+        self.write("unit.conf", "[Service]\nExecStartPre=/usr/bin/printenv BACKUP_TOKEN\n")
+        self.write("script.sh", """scp env n1:/etc/default/etcd; scp unit.conf n1:
+            ssh n1 'install -D -m644 unit.conf /etc/systemd/system/etcd.service.d/a.conf; systemctl daemon-reload
+                systemctl restart etcd; journalctl -u etcd'""")
+        said = self.quorate("run", self.write_scenario(self.RUNBOOK), "--verbose", "--", "sh", "script.sh", code=None)
+        self.assertIn(": $BACKUP_TOKEN", said)
+
+    def test_workers_pass_on_what_a_shell_traces(self):
+        self.write("script.sh", f"set -x; API_TOKEN={MARK}-traced false")
+        scenario = self.write_scenario(FAILING)
+        for platform in "sim", "etcd":
+            self.quorate("run", scenario, "--on", platform, "--trace", "--db=r.db", "--", "sh", "script.sh", code=UNMET)
+        for results in ["--db=r.db"], []:
+            said = self.quorate("campaign", scenario, "--seeds=1..1", "--jobs=1", "--junit=junit.xml", *results, "--",
+                                "sh", "script.sh", code=UNMET)
+            self.assertIn("API_TOKEN=$API_TOKEN", said)
+        self.quorate("report", "--db=r.db", "-o", "report")
+        self.assertEqual(self.private_files(), {"script.sh", "r.db", "quorate-failures/s-1.db"})
+
+    def test_a_real_process_inherits_the_variables_of_the_user(self):
+        self.env.update(API_TOKEN=f"{MARK}-inherited")
+        said = self.quorate("run", self.write_scenario(FAILING), "--on=etcd", "--", "printenv", "API_TOKEN", "NONE",
+                            code=None)
+        self.assertIn("$API_TOKEN", said)
+
+
+class Encodings(Case):
+    def test_forms_that_tools_print(self):
+        value = f"é😀 it's<{MARK}>"
+        words = [json.dumps(value), quote_plus(value), shlex.quote(value), html.escape(value), repr(value.encode()),
+                 value.replace("'", "''"), f"@{MARK}-url"]
+        encoded = [base64.b64encode(f"{front}{value}{end}".encode()).decode()
+                   for front, end in [("", ""), ("", "\n"), ("root:", ""), ("bob:", ""), ("{a=", ", b=1}")]]
+        self.write("forms", "".join(f"form {word}\n" for word in words + encoded))
+        said = self.quorate("run", self.write_scenario(FAILING), "--", "env", f"DB_PASSWORD={value}",
+                            f"DSN=db://ann:%40{MARK}-url@host", "cat", "forms", code=UNDECIDED)
+        self.assertEqual(said.count("form $DB_PASSWORD_BASE64\n"), 2)
+        self.assertEqual(said.count("$DB_PASSWORD_BASE64"), len(encoded))
+
+    def test_a_value_that_is_longer_than_its_column(self):
+        said = self.quorate("run", self.write_scenario(FAILING), "--verbose", "--", "env", f"API_TOKEN={MARK * 30}",
+                            "printenv", "API_TOKEN", code=UNDECIDED)
+        self.assertRegex(said, r"app +\$API_TOKEN")
 
 
 class Structure(Case):

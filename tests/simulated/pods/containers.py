@@ -60,6 +60,15 @@ exec etcd --config-file /etc/conf/etcd.yaml"""
         main = container("", [DATA, mount("files", "/scripts")], command=["/scripts/start"])
         self.check(IDLE, manifest(main, {"start": f"#!/bin/sh\nexec {ETCD}"}), "Permission denied", code=STALLED)
 
+    def test_the_values_of_a_secret_are_hidden_under_any_name(self):
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "data": {"auth": "WnE3eC1hdXRo"},
+                  "stringData": {"user": "operator", "app.yaml": "host: backups\npassword: 'Zq7x-file'\n"}}
+        main = container(f"cd /login; echo $(cat user) $(cat auth) $(base64 auth); echo $(cat app.yaml); exec {ETCD}",
+                         [DATA, mount("login", "/login")])
+        text = manifest(main, volumes=[{"name": "login", "secret": {"secretName": "login"}}])
+        self.check(IDLE, f"{text}\n---\n{json.dumps(secret)}",
+                   "operator $AUTH $AUTH_BASE64", "host: backups password: '$PASSWORD'")
+
 
 class Updates(Case):
     def test_a_running_pod_gets_new_files_a_minute_later_except_through_a_sub_path(self):

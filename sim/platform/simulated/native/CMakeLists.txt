@@ -1,4 +1,4 @@
-quorate_module(native DEPS host LIBS agent child filesystem isa rafthttp symbols stub tls PkgConfig::SECCOMP SOURCES image.S)
+quorate_module(native DEPS host LIBS agent child filesystem isa rafthttp secrets symbols stub tls PkgConfig::SECCOMP SOURCES image.S)
 if(QUORATE_NATIVE)
     set(stub_file ${CMAKE_CURRENT_BINARY_DIR}/../stub/quorate-stub)
     set_source_files_properties(image.S PROPERTIES

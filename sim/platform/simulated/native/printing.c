@@ -1,6 +1,7 @@
 /* What a program prints: the output of its node, and lines of the trace. */
 #include "base/turn.h"
 #include "impl.h"
+#include "secrets/secrets.h"
 
 #define LINE_MAX_LEN 4096  /* the rest of a member's line is not traced */
 #define PIECE_LEN    65536 /* a longer line of an application is passed on in pieces */
@@ -9,6 +10,7 @@ static void end_line(struct native *native, struct buf *line)
 {
     struct engine *engine = world_engine(host_world(node_host(native->node)));
     struct turn *turn = turn_enter(NULL);
+    secrets_find_in_output(buf_cstr(line));
     engine_trace(engine, node_number(native->node), "log", "%s", buf_cstr(line));
     refusals_note_line(native, buf_slice(line));
     turn_leave(turn);

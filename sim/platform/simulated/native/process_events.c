@@ -2,6 +2,7 @@
 #include "child/process_events.h"
 #include "base/turn.h"
 #include "impl.h"
+#include "secrets/secrets.h"
 
 /* The stub tells whether the output is redirected, and to which open file. */
 static bool is_captured(struct native *native, const struct stub_message *message)
@@ -29,6 +30,7 @@ void process_events_receive(struct native *native, const struct stub_message *me
     const struct installed_files *files = native->installation->files;
     struct turn *turn = turn_enter(NULL);
     if (kind == PROCESS_EXECUTED) {
+        secrets_find_in_exec(text);
         files->executed(files->check_data, text, is_captured(native, message));
     } else if (kind == PROCESS_DESCRIBES_TASK) {
         files->described_task(files->check_data, text);

@@ -4,6 +4,9 @@
  * process. Code that prints or writes a report passes the text through secrets_hide, which puts
  * $NAME in the place of each value. A file that needs the values gets mode 600 instead.
  *
+ * A *seen* secret is in no input. A run has met it, as in a command that a script executes. It is
+ * hidden too, but a file keeps it only if it occurs there.
+ *
  * A *weak* value, such as `p` or `1234`, also occurs in any output by chance. It is hidden only
  * after its marker, as in `root:p`. */
 #ifndef SECRETS_SECRETS_H
@@ -16,6 +19,11 @@ struct secret {
     const char *marker; /* what precedes it in the input, such as "DB_PASSWORD" or "root:" */
     const char *value;
     bool is_weak;
+    bool is_seen;
+    bool is_kept; /* results files list it: it was given, or occurs in what is saved */
+    /* The letters that the value alone decides, after 0, 1 and 2 other bytes. NULL if it is weak.
+     */
+    const char *base64[3];
 };
 
 /* The list (list.c) -----------------------------------------------------------------------------*/
@@ -25,14 +33,22 @@ bool secrets_name_marks_one(struct slice name);
 bool secrets_value_is_weak(struct slice value);
 /* Copies the texts, unless the list has them. The name is made valid and unique. */
 void secrets_add(struct slice name, struct slice marker, struct slice value);
+void secrets_add_seen(struct slice name, struct slice marker, struct slice value);
 /* Returns NULL after the last one. */
 const struct secret *secrets_at(size_t index);
+/* True if secrets_keep_occurring may have an effect. */
+bool secrets_have_unkept(void);
+void secrets_keep_occurring(struct slice text);
+/* Appends the seen secrets that occur in a text, for the process that gets this text. */
+void secrets_pack(struct slice text, struct buf *out);
+void secrets_unpack(struct slice packed);
 
 /* Inputs (find.c) -------------------------------------------------------------------------------*/
 
 enum secrets_scope {
     SECRETS_ALL,
-    SECRETS_STRONG /* for the steps of a scenario, whose weak passwords are made up for the test */
+    SECRETS_STRONG, /* for the steps of a scenario, whose weak passwords are made up for the test */
+    SECRETS_SEEN    /* all, as seen ones */
 };
 
 /* Takes a variable, a flag or a key with its exact value. It is a secret if its name says so, or
@@ -40,6 +56,14 @@ enum secrets_scope {
 void secrets_find_in_setting(struct slice name, struct slice value, enum secrets_scope scope);
 /* The same for a value with placeholders such as ${NAME} or {{ name }}, which are no secrets. */
 void secrets_find_in_template(struct slice name, struct slice value);
+/* Takes an entry of a Kubernetes Secret. One of several lines is a file with settings. */
+void secrets_find_in_entry(struct slice key, struct slice value);
+/* Takes a user's name and password from a request. */
+void secrets_find_in_request(const char *user, const char *password);
+/* Takes the arguments and variables of a program that a run executes, each with its NUL. */
+void secrets_find_in_exec(struct slice words);
+/* Takes a line that a program has printed. That of a shell with `set -x` is a command. */
+void secrets_find_in_output(const char *line);
 /* Takes the arguments of a program, which end with NULL. */
 void secrets_find_in_words(const char *const *words, enum secrets_scope scope);
 void secrets_find_in_script(const char *script, enum secrets_scope scope);
@@ -63,7 +87,8 @@ enum secrets_syntax {
     SECRETS_ANNOTATIONS /* GitHub's workflow commands */
 };
 
-/* These also recognize a value that is wrapped, cut, or escaped for JSON, XML, a URL or a shell. */
+/* These also recognize a value that is wrapped, cut, escaped for JSON, XML, a URL or a shell, or in
+ * base64. That form becomes $NAME_BASE64. */
 bool secrets_occur(struct slice text);
 /* Leaves the keys, tags and code of that syntax as they are. */
 void secrets_hide(enum secrets_syntax syntax, struct slice text, struct buf *out);

@@ -3,14 +3,18 @@
 #ifndef RESULTDB_PRIVACY_H
 #define RESULTDB_PRIVACY_H
 
+#include <stdint.h>
+
 struct resultdb;
 struct sqlite3;
 
 /* Leaves the file only to its owner, if its file system and its owner allow that. SQLite gives its
  * journal the same mode. */
 void resultdb_make_private(struct resultdb *store);
-/* Adds the secrets of this process to the file, and makes it private if there are any. */
+/* Adds the kept secrets of this process to the file, and makes it private if there are any. */
 void resultdb_save_secrets(struct resultdb *store);
+/* Likewise, with the seen secrets that occur in the rows of a run. */
+void resultdb_save_secrets_of_run(struct resultdb *store, int64_t run);
 /* Adds the secrets of the file to those of this process. */
 void resultdb_load_secrets(struct sqlite3 *db);
 /* Takes over the secrets of the file that is attached as `other`. A run of a chart has some. */

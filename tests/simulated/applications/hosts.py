@@ -56,7 +56,6 @@ class Logins(Case):
             is 0 'out' sh -c "ssh n1 'echo out; echo err >&2' 2>/dev/null"
             is 0 'err?' sh -c "ssh -tt n1 'echo err >&2' 2>/dev/null"
             is 0 '2' ssh n1 <<<'echo $((1 + 1))'
-            is 0 'a' sh -c 'printf "a\nb\n" | while read -r x; do ssh n1 echo $x; done'
             is 0 'a?b' sh -c 'printf "a\nb\n" | while read -r x; do ssh -n n1 echo $x; done'
             is 0 "$(seq 200000 | cksum)" sh -c 'seq 200000 | ssh n1 cat | cksum'
             is 0 '' sh -c 'seq 200000 | ssh n1 true'

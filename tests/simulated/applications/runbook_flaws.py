@@ -95,6 +95,19 @@ class Flaws(Case):
         self.assert_fails(on("n1", STOP, restore("new", "/missing.db"), "systemctl start etcd"), [],
                           "flaw/failed-restore", "went on after exit code")
 
+    def test_ssh_must_not_discard_the_rest_of_an_input_that_the_script_reads(self):
+        loop = "while read -r name; do ssh %s n1 touch /etc/$name; done"
+        for script in ("printf 'a\\nb\\n' | " + loop, "printf 'a\\nb\\n' >names; " + loop + " <names",
+                       "printf 'ssh %s n1 touch /etc/a\\nssh n1 touch /etc/b\\n' | bash"):
+            self.assert_fails(script % "", [ONE], "flaw/discarded-input", "`ssh n1 touch /etc/a` has taken the rest")
+            self.once(script % "-n", ONE)
+
+    def test_ssh_may_get_an_input_that_nothing_else_needs(self):
+        self.once("echo unused | ssh n1 touch /etc/a\n"
+                  "printf 'b\\n\\n' | while read -r name; do ssh n1 touch /etc/$name; done\n"
+                  "printf 'c\\ntext\\n' | { read -r name; ssh n1 \"cat >/etc/$name\"; }\n"
+                  "yes | { read -r _; ssh n1 touch /etc/d; }", ONE)
+
 
 class Gaps(Case):
     TOUCH = on("n1", "touch /etc/a")

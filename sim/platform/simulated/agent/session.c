@@ -22,6 +22,8 @@ struct pump {
     int from; /* -1: the input has ended */
     int to;
     bool is_to_socket;
+    bool has_read_text; /* more than white space */
+    bool has_read_end;
     size_t sent;
     size_t len;
     char bytes[PIECE_BYTES];
@@ -52,6 +54,10 @@ static void pump_advance(void)
         done = CALL(read, pump.from, pump.bytes, sizeof(pump.bytes));
         pump.sent = 0;
         pump.len = done > 0 ? (size_t)done : 0;
+        pump.has_read_end = done == 0;
+        for (size_t i = 0; i < pump.len && !pump.has_read_text; i++) {
+            pump.has_read_text = (unsigned char)pump.bytes[i] > ' ';
+        }
     } else {
         done = pump.is_to_socket ? CALL(sendto, pump.to, unsent, left, MSG_DONTWAIT)
                                  : CALL(write, pump.to, unsent, left);
@@ -60,6 +66,12 @@ static void pump_advance(void)
     if (done <= 0 && done != -EAGAIN) {
         pump_end();
     }
+}
+
+/* True if any process has read from this pipe, or from this open file. */
+static bool was_read(int fd)
+{
+    return CALL(ioctl, fd, AGENT_PIPE_WAS_READ) > 0 || CALL(lseek, fd, 0, SEEK_CUR) > 0;
 }
 
 static void block_broken_pipes(void)
@@ -129,13 +141,14 @@ static _Noreturn void fail_to_connect(const struct frame_session *session, const
             (const char *[]){"ssh: connect to host ", host, " port ", port, ": ", why, NULL});
 }
 
-_Noreturn void session_connect(const struct frame *frame, const char *payload)
+int session_connect(const struct frame *frame, const char *payload)
 {
     struct frame_session session;
     memcpy(&session, payload, sizeof(session));
     const char *host = payload + sizeof(session);
     const char *log_path = host + text_length(host) + 1;
     const char *line = log_path + text_length(log_path) + 1;
+    const bool shares_input = !session.has_no_input && was_read(0);
     int socket = socket_open(SOCK_NONBLOCK);
     block_broken_pipes();
     if (*log_path != '\0') {
@@ -174,7 +187,11 @@ _Noreturn void session_connect(const struct frame *frame, const char *payload)
             if (session.has_terminal && !session.is_quiet) {
                 complain((const char *[]){"Connection to ", host, " closed.\r", NULL});
             }
-            process_exit(next.number >= 0 ? next.number : SSH_FAILED);
+            const int code = next.number >= 0 ? next.number : SSH_FAILED;
+            if (shares_input && pump.has_read_text && pump.has_read_end && next.process == 0) {
+                return code;
+            }
+            process_exit(code);
         }
         is_open = is_open && (write_all(next.number, received, next.len) || next.number != 1);
     }
@@ -206,8 +223,9 @@ static void open_terminal(int ours[3], int theirs[3])
     }
 }
 
-/* Returns the child's ID, and sets `ours` to the other ends of its standard files. */
-static int start_shell(struct command *shell, bool has_terminal, int ours[3])
+/* Returns the child's ID, and sets `ours` to the other ends of its standard files. Sets *input to a
+ * file for was_read, which stays open when the input ends; to -1 with a terminal. */
+static int start_shell(struct command *shell, bool has_terminal, int ours[3], int *input)
 {
     int theirs[3];
     (has_terminal ? open_terminal : open_pipes)(ours, theirs);
@@ -222,7 +240,8 @@ static int start_shell(struct command *shell, bool has_terminal, int ours[3])
         complain((const char *[]){shell->path, ": cannot be executed in ", shell->directory, NULL});
         process_exit(1);
     }
-    for (int fd = 0; fd < 3; fd++) {
+    *input = has_terminal ? -1 : theirs[0];
+    for (int fd = has_terminal ? 0 : 1; fd < 3; fd++) {
         (void)CALL(close, theirs[fd]);
     }
     (void)CALL(fcntl, ours[0], F_SETFL, O_NONBLOCK);
@@ -235,6 +254,7 @@ _Noreturn void session_serve(int socket, struct command *shell)
 {
     struct frame line = {0};
     int files[3];
+    int input = -1;
     int code = 0;
     block_broken_pipes();
     if (!frame_receive(socket, &line, received) || line.kind != FRAME_LINE) {
@@ -244,7 +264,7 @@ _Noreturn void session_serve(int socket, struct command *shell)
         process_exit(0);
     }
     const int exits = line.number != 0 ? children_watch() : -1;
-    const int child = start_shell(shell, line.number != 0, files);
+    const int child = start_shell(shell, line.number != 0, files, &input);
     pump.from = socket;
     pump.to = files[0];
     while (files[1] >= 0 || files[2] >= 0) {
@@ -277,7 +297,8 @@ _Noreturn void session_serve(int socket, struct command *shell)
             pump_advance();
         }
     }
-    (void)frame_send(socket, (struct frame){.kind = FRAME_EXIT, .number = code}, NULL);
+    const struct frame end = {.kind = FRAME_EXIT, .number = code, .process = was_read(input)};
+    (void)frame_send(socket, end, NULL);
     /* To close a socket with unread input would reset it, and lose the exit code. */
     (void)CALL(shutdown, socket, SHUT_WR);
     while (CALL(read, socket, received, PIECE_BYTES) > 0) {

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "agent/protocol.h"
 #include "file.h"
 #include "parts.h"
 #include "thread.h"
@@ -439,6 +440,7 @@ static long control_device(long fd, uint32_t request, int *arg)
         }
         *arg = (int)file->ops->unread(file);
         return 0;
+    case AGENT_PIPE_WAS_READ: return pipe_was_read(file);
     case FIOSETOWN:
     case SIOCSPGRP: return file->type == S_IFSOCK ? set_owner(file, *arg) : -ENOTTY;
     case FIOCLEX: return control(fd, F_SETFD, FD_CLOEXEC);

@@ -154,6 +154,37 @@ static void check_interval(struct journal *journal, const struct interval_expect
     }
 }
 
+/* True if the scenario says what has to hold at some time after `time_ns`. An interval that ends at
+ * a step says itself how it relates to the faults. */
+static bool expects_anything_after(const struct journal *journal, int64_t time_ns)
+{
+    const struct scenario *s = journal->s;
+    bool expects = s->end_count > 0;
+    for (size_t i = 0; i < s->interval_count; i++) {
+        const struct point *to = &s->intervals[i].to;
+        expects |= to->kind != POINT_ABSOLUTE || journal_point_ns(journal, to) > time_ns;
+    }
+    for (size_t i = 0; i < s->step_count; i++) {
+        const bool has_check = s->steps[i].expect.present || s->steps[i].trigger.within_ns != 0;
+        expects |= has_check && journal->steps[i].finished_ns >= time_ns;
+    }
+    return expects;
+}
+
+static void check_intervals_meet_faults(struct journal *journal)
+{
+    const int64_t fault_ns = journal_first_fault_ns(journal);
+    if (journal->s->interval_count > 0 && fault_ns != INT64_MAX && !faults_are_drawn(journal) &&
+        !expects_anything_after(journal, fault_ns)) {
+        fail_unchecked(journal, journal->s->intervals[0].at,
+                       text_printf(journal->mem,
+                                   "all expectations end before the first fault, at %ss",
+                                   failure_time(journal, fault_ns)),
+                       "move the interval, end it at the label of the fault, or expect something "
+                       "of the later time");
+    }
+}
+
 static const char *why_unfinished(struct journal *journal, const struct step *step,
                                   const struct step_record *st)
 {
@@ -281,6 +312,7 @@ void check_untested(const struct facts *facts)
         journal->failures.count == 0) {
         check_absent_keys(journal);
         check_silent_clients(journal);
+        check_intervals_meet_faults(journal);
     }
     if (s->unused_expectation.line != 0) {
         fail_untested(journal, s->unused_expectation, "its `if` is true in no case of `vary`");

@@ -1,5 +1,7 @@
 /* Tries the patterns of `never`, `sometimes`, `finally` and `printed` on the lines of instances,
  * and those of `printed` also on the logs of members. */
+#include <ctype.h>
+
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/text.h"
@@ -27,6 +29,20 @@ static bool matches(const regex_t *pattern, const char *line)
     return regexec(pattern, line, 0, NULL, 0) == 0;
 }
 
+/* Returns a pattern for what an anchored word would match but for a timestamp before it. Any other
+ * pattern is returned as it is. */
+static const char *after_timestamp(struct mem *mem, const char *pattern)
+{
+    if (pattern[0] != '^') {
+        return pattern;
+    }
+    const char *word = pattern + 1 + strspn(pattern + 1, "(");
+    word += slice_starts_with(slice_str(word), "\\[") ? 2 : 0;
+    return isalpha((unsigned char)*word)
+               ? text_printf(mem, "[0-9]{2}:[0-9]{2}:[0-9]{2}.*[^[:alnum:]]%s", pattern + 1)
+               : pattern;
+}
+
 void app_checks_make(struct timeline *t)
 {
     struct app_checks *checks = t->app_checks = mem_zalloc(t->mem, 1, sizeof(*checks));
@@ -38,6 +54,12 @@ void app_checks_make(struct timeline *t)
             checks->patterns[k].of[check] =
                 compile(t, app->checks[check].items, app->checks[check].count);
         }
+        const struct pattern_list *never = &app->checks[APP_NEVER];
+        const char **stamped = mem_zalloc(t->mem, never->count + 1, sizeof(*stamped));
+        for (size_t i = 0; i < never->count; i++) {
+            stamped[i] = after_timestamp(t->mem, never->items[i]);
+        }
+        checks->patterns[k].never_stamped = compile(t, stamped, never->count);
         checks->patterns[k].first_goal = t->journal->goals.count;
         for (size_t i = 0; i < app->checks[APP_SOMETIMES].count; i++) {
             *PUSH(t, t->journal->goals) = (struct app_goal){
@@ -54,6 +76,9 @@ void app_checks_free(struct timeline *t)
             for (size_t i = 0; i < t->s->apps[k].checks[check].count; i++) {
                 regfree(&t->app_checks->patterns[k].of[check][i]);
             }
+        }
+        for (size_t i = 0; i < t->s->apps[k].checks[APP_NEVER].count; i++) {
+            regfree(&t->app_checks->patterns[k].never_stamped[i]);
         }
     }
     for (size_t i = 0; i < t->app_checks->awaited.count; i++) {
@@ -194,11 +219,37 @@ static void note_forbidden(struct instance *instance, const char *pattern, const
                     text_printf(t->journal->mem, "matches `never`: %s", checks->forbidden.line));
 }
 
+static void note_missed_line(struct instance *instance, const char *pattern, const char *line)
+{
+    struct timeline *t = instance->process.timeline;
+    app_checks_give_up(
+        t, "anchored",
+        text_printf(
+            t->journal->mem,
+            "\"%s\" of `never` misses this line of %s, which has a timestamp before it\n%s\n"
+            "remove the ^; if only the start of a line is meant, write \"(%s)\"",
+            pattern, instance->spec->name, app_shown(t, slice_str(line)), pattern));
+}
+
+void app_checks_note_unread(struct timeline *t)
+{
+    for (size_t k = 0; k < t->s->app_count; k++) {
+        const struct app_spec *app = &t->s->apps[k];
+        if (app->checks[APP_NEVER].count > 0 && !t->app_checks->patterns[k].has_read_line) {
+            journal_add_caveat_at(
+                t->journal, CAVEAT_NO_OUTPUT, app->at.line,
+                text_printf(t->journal->mem,
+                            "%s has printed no line, so `never` has checked nothing", app->name));
+        }
+    }
+}
+
 void app_checks_read(struct instance *instance, const char *line)
 {
     struct timeline *t = instance->process.timeline;
     const struct pattern_list *lists = instance->app->checks;
     struct app_patterns *patterns = &t->app_checks->patterns[instance->spec->app];
+    patterns->has_read_line = true;
     for (size_t i = 0; i < lists[APP_NEVER].count; i++) {
         if ((patterns->broken & bit(i)) != 0) {
             continue;
@@ -206,6 +257,9 @@ void app_checks_read(struct instance *instance, const char *line)
         if (matches(&patterns->of[APP_NEVER][i], line)) {
             patterns->broken |= bit(i);
             note_forbidden(instance, lists[APP_NEVER].items[i], line);
+        } else if ((patterns->missed & bit(i)) == 0 && matches(&patterns->never_stamped[i], line)) {
+            patterns->missed |= bit(i);
+            note_missed_line(instance, lists[APP_NEVER].items[i], line);
         } else {
             rule_held(t->journal, RULE_APPLICATION_NEVER);
         }

@@ -170,6 +170,7 @@ void instances_survey(struct timeline *t)
 {
     instances_note_connections(t);
     app_checks_flush(t);
+    app_checks_note_unread(t);
     lost_responses_withdraw(t);
     for (size_t i = 0; i < t->journal->instance_count; i++) {
         struct app_process *process = process_at(t, i);

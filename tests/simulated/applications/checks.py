@@ -288,6 +288,17 @@ class FalsePasses(Case):
             self.assertIn("did any work", self.run_app(app, "cat missing", 6))
         self.run_app("restart: 1s", "cd; [ -e f ] || { : >f; exit 1; }; sleep 9", 0)
 
+    def test_never_needs_a_line_to_check(self):
+        self.assertIn("has printed no line", self.run_app("never: STALE", "echo STALE >log; sleep 9", 6))
+        self.run_app("never: STALE", "echo started; sleep 9", 0)
+
+    def test_an_anchored_word_of_never_must_not_hide_behind_a_timestamp(self):
+        line = "echo '2026-01-01 00:00:01,5 cache [STALE] at last'; sleep 9"
+        for pattern in "^STALE", "^(OLD|STALE)", r"^\[STALE":
+            self.assertIn("remove the ^", self.run_app(f"never: '{pattern}'", line, 6))
+        self.run_app(r"never: ['(^STALE)', '^TALE', '^\s+at ']", line, 0)
+        self.run_app("never: ^STALE", "echo nothing is STALE; sleep 9", 0)
+
     def test_buffered_assertions_are_flushed_or_missed(self):
         (self.dir / "record").write_text(self.RECORD % ("true", "false", "{}") + "\n")
         (self.dir / "p.py").write_text("import os, sys, time\n"

@@ -117,7 +117,10 @@ struct instance {
 /* The compiled checks of an application. */
 struct app_patterns {
     regex_t *of[APP_CHECKS];
-    uint64_t broken;   /* the patterns of `never` that have matched */
+    regex_t *never_stamped; /* those of `never`, with a timestamp in place of a leading ^ */
+    uint64_t broken;        /* the patterns of `never` that have matched */
+    uint64_t missed;        /* those that have matched only after a timestamp */
+    bool has_read_line;
     size_t first_goal; /* in journal.goals, of its `sometimes` */
     /* The instances of which one has yet to lead after the timeline; 0: that is not needed. */
     uint64_t successors;
@@ -233,6 +236,8 @@ void app_checks_free(struct timeline *t);
 void app_checks_read(struct instance *instance, const char *line);
 /* Fails the run now if a line has matched `never`. */
 void app_checks_flush(struct timeline *t);
+/* Adds a gap for each application with `never` that has printed nothing. */
+void app_checks_note_unread(struct timeline *t);
 /* Ends the run as undecided, unless it has failed. `what` is the end of the fingerprint. */
 void app_checks_give_up(struct timeline *t, const char *what, const char *text);
 

@@ -308,6 +308,25 @@ static void read_scenarios(struct reading *r, struct suite_entry *e, const struc
     }
 }
 
+static bool has_pipeline(struct slice line)
+{
+    for (size_t i = 0; i < line.len; i++) {
+        const bool is_double = i + 1 < line.len && line.ptr[i] == '|' && line.ptr[i + 1] == '|';
+        if (line.ptr[i] == '|' && !is_double) {
+            return true;
+        }
+        i += is_double ? 1 : 0;
+    }
+    return false;
+}
+
+/* With sh, tests that fail before `| tee` would pass, and Debian 12's sh has no pipefail. */
+static const char *const *with_pipefail(const char *script, struct mem *mem)
+{
+    const char *const words[] = {"bash", "--posix", "-o", "pipefail", "-c", script, NULL};
+    return memcpy(mem_alloc(mem, sizeof(words)), words, sizeof(words));
+}
+
 static void read_command(struct reading *r, struct suite_entry *e, const char *key,
                          const struct tree *t)
 {
@@ -319,7 +338,9 @@ static void read_command(struct reading *r, struct suite_entry *e, const char *k
         struct buf script = {.mem = r->mem};
         buf_add_str(&script, slice_find(line, '\n') >= 0 ? "set -e; " : "");
         buf_add_slice(&script, line);
-        e->command = app_line_arguments(buf_cstr(&script), r->mem);
+        e->command = !e->is_runbook && has_pipeline(line)
+                         ? with_pipefail(buf_cstr(&script), r->mem)
+                         : app_line_arguments(buf_cstr(&script), r->mem);
         return;
     }
     const char **words = mem_zalloc(r->mem, t->count + 1, sizeof(*words));

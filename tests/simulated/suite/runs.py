@@ -268,6 +268,11 @@ class Settings(Case):
         self.assertRegex(command, r"sim:etcd --flag snapshot-count=500 --flag max-wals=4 --flag \S*simple\S*ttl=5m\S*( --seed 1)?$")
         self.shell(command, UNMET)
 
+    def test_a_command_fails_if_any_part_of_its_pipeline_does(self):
+        self.write("quorate.yaml", "scenarios: controlled\ntests:\n  bad: {command: '(etcdctl put a b; false) | tee log'}\n"
+                                   "  good: {command: 'etcdctl put a b | tee log'}\n")
+        self.assertEqual(self.verdicts(code=UNMET), {"bad": "unmet", "good": "pass"})
+
     def test_tests_of_one_scenario_keep_their_own_open_failures(self):
         self.write("quorate.yaml", "scenarios: controlled\ntests:\n  bad: {command: \"false\\netcdctl put a b\"}\n"
                                    "  good: {command: [etcdctl, put, a, b c]}\n")

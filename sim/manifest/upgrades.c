@@ -13,7 +13,9 @@ static const char *check_upgrade_variable(struct chart *chart)
         renderings_read(chart, first->asked, "--no-such-flag")->error != NULL) {
         return NULL;
     }
-    if (upgraded->set->template_name != NULL) {
+    /* A filter after Helm may have removed the comments that name the templates. */
+    if (upgraded->set->template_name != NULL ||
+        strstr(chart->options.apps.member.render, "helm template") != NULL) {
         return "this case upgrades the release, but --render does not tell Helm so; add "
                "$QUORATE_UPGRADE to `helm template`";
     }

@@ -115,6 +115,7 @@ class Sizes(Case):
                    options=("--render", f"[ $QUORATE_REPLICAS != 2 ] && {SED}"))
         self.check(GROWTH, FIXED.replace("---", "---\n# Source: a.yaml"), "add $QUORATE_UPGRADE", code=UNDECIDED,
                    options=("--render", f": $QUORATE_UPGRADE; {SED}"))
+        self.check(GROWTH, FIXED, "add $QUORATE_UPGRADE", code=UNDECIDED, options=("--render", f": helm template; {SED}"))
 
     def test_a_hook_is_named_and_only_its_cases_are_undecided(self):
         text = manifest(POD) + "\n--- {kind: Job, metadata: {name: j, annotations: {helm.sh/hook: pre-upgrade}}}"

@@ -13,4 +13,4 @@ timeline:
   - {at: 1850ms, via: n1, calls: {LeaseRevoke: {ID: 7}}}
   - {at: 1900ms, via: n1, calls: {Put: {key: b, value: x}}}   # its revision shows which of the two came first
   - {at: 1950ms, via: n1, calls: {LeaseGrant: {ID: 7, TTL: 60}}}
-  - {at: 4s, calls: {Put: {key: a, value: leased, lease: 7}}}
+  - {at: 4s, calls: {Put: {key: a, value: leased, lease: 7}}, optional: true}

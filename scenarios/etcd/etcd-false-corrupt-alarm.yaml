@@ -11,5 +11,5 @@ timeline:
   - {at: 0s, calls: [{Put: {key: a, value: x}, times: 40, at-once: 20}, {DeleteRange: {key: a}}, {Put: {key: a, value: x}}, {DeleteRange: {key: a}}]}
   - {disk: {member: n2, slow: 20ms}, for: 2s}
   - {compact: newest}
-  - {after: 3s, ctl: put b 1}
+  - {after: 3s, ctl: put b 1, optional: true}
 settle: 8s

@@ -11,4 +11,4 @@ timeline:
   - {at: 0s, calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}}, {AuthEnable: {}}]}
   - {at: 1s, partition: {isolate: n3}, keep: clients, for: 200ms}
   - {at: 1010ms, calls: [{RoleAdd: {name: app}, user: "root:secret"}], via: n1}
-  - {calls: [{Put: {key: a}, user: "root:secret"}], via: [n3, n1]}
+  - {calls: [{Put: {key: a}, user: "root:secret"}], via: [n3, n1], optional: true}

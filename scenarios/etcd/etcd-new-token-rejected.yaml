@@ -13,4 +13,4 @@ flags: {bcrypt-cost: 4}
 timeline:
   - {at: 0s, calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}}], via: n1}
   - {calls: [{AuthEnable: {}}], via: n1}
-  - {after: 1s, calls: [{Put: {key: a}, user: "root:secret"}], via: [n1, n3], host: office}
+  - {after: 1s, calls: [{Put: {key: a}, user: "root:secret"}], via: [n1, n3], host: office, optional: true}

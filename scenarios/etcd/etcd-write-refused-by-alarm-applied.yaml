@@ -7,7 +7,7 @@ about: |
 members: [n1, n2, n3]
 timeline:
   - {at: 0s, calls: [{Put: {key: old, value: x}}, {Alarm: {action: ACTIVATE, memberID: 1, alarm: NOSPACE}}]}
-  - {calls: [{DeleteRange: {key: old}}, {Put: {key: a, value: x}}]}   # the deletion stores its index
+  - {calls: [{DeleteRange: {key: old}}, {Put: {key: a, value: x}}], expect: error}   # the deletion stores its index
   - {calls: {Alarm: {action: DEACTIVATE, memberID: 1, alarm: NOSPACE}}}
   - {at: 500ms, crash: n1, for: 10ms}
   - {at: 4s, ctl: get a, via: n1}

@@ -10,6 +10,8 @@ runbook: true
 probe: {put: 250ms}
 timeline:
   - {at: 500ms, ctl: put /config/color blue, expect: ok}
-  - {repeat: {times: 3, steps: [{after: 500ms, calls: [{Put: {key: /large, value: {bytes: 50000}}, times: 30}]}]}}
+  - repeat:
+      times: 3
+      steps: [{after: 500ms, calls: [{Put: {key: /large, value: {bytes: 50000}}, times: 30}], optional: true}]
   - {after: 500ms, ctl: put /config/color red, expect: {error: "etcdserver: mvcc: database space exceeded"}}
   - {after: 1s, runbook: begin}

@@ -76,7 +76,7 @@ static const struct key_rule options[] = {
     {"needs-leader", IN(struct call_item, needs_leader), "bool",
      "Fails the call if the member has no leader, like WithRequireLeader"},
     {"optional", IN(struct call_item, is_optional), "bool",
-     "With true, a store whose driver lacks the request runs the scenario, and the call fails"},
+     "For DeleteRange: a store whose driver lacks `delete` runs the scenario, and the call fails"},
     {"stream", NUMBER(IN(struct call_item, stream), 1, STREAMS_MAX), "1..1000",
      "Stream number, for using several streams of one method; default: 1"},
     {"window", NUMBER(IN(struct call_item, window), WINDOW_LEAST, WINDOW_MAX), "65535..1073741824",

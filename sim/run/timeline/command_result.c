@@ -5,9 +5,7 @@
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "journal/command.h"
-#include "journal/endpoints.h"
 #include "journal/rule_results.h"
-#include "scenario/optional_step.h"
 
 #define EARLY_NS (10 * MS_NS)
 
@@ -34,7 +32,7 @@ static enum service service_of(struct timeline *t, struct command_calls calls)
     }
 }
 
-static enum load_outcome call_outcome(struct timeline *t, const struct call *call)
+enum load_outcome command_call_outcome(struct timeline *t, const struct call *call)
 {
     struct buf scratch = {.mem = t->mem};
     if (call->end == CALL_END_OK) {
@@ -58,7 +56,7 @@ static enum load_outcome failed_outcome(struct timeline *t, struct command_calls
         /* For example, the answer cannot be printed in the chosen format. */
         return service_of(t, calls) != SERVICE_COUNT ? LOAD_OK : LOAD_UNKNOWN;
     }
-    return call_outcome(t, call);
+    return command_call_outcome(t, call);
 }
 
 /* Returns the last call up to this one that may have given a member the URL, or NULL. */
@@ -137,7 +135,8 @@ static struct tally tally_of(struct timeline *t, const struct call_client *clien
             continue;
         }
         tally.succeeded += call->end == CALL_END_OK;
-        tally.may_have_changed |= call_may_change(call) && call_outcome(t, call) != LOAD_REFUSED;
+        tally.may_have_changed |=
+            call_may_change(call) && command_call_outcome(t, call) != LOAD_REFUSED;
         if (call->end == CALL_END_ERROR && call->end_ns > tally.failed_ns) {
             tally.failed_ns = call->end_ns;
         }
@@ -193,74 +192,6 @@ static void keep_printed(struct timeline *t, const struct step_state *st, const 
     command_row(st)->printed = text.len > 0 ? buf_cstr(&text) : NULL;
 }
 
-/* True if an earlier random step or fault may explain a refused command. On a store, a scripted
- * fault may too, because stores refuse requests during an outage, where etcd times out. */
-static bool may_be_refused(const struct timeline *t)
-{
-    for (size_t i = 0; i < t->s->step_count; i++) {
-        if (t->s->steps[i].drawn && t->steps[i].record->firings > 0) {
-            return true;
-        }
-    }
-    const bool is_store = (t->journal->system->lacks & NEEDS_ETCD_API) != 0;
-    ARRAY_EACH (fault, t->journal->faults) {
-        if (fault_harms(fault) && (is_store || fault->step == 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A list of calls counts only if none of them is optional or has succeeded. A login that has timed
- * out is no refusal. */
-static bool is_refused(struct timeline *t, const struct step_state *st, const char *error)
-{
-    if (command_calls(st->client).last == NULL) {
-        return load_outcome_of(slice_str(error)) == LOAD_REFUSED;
-    }
-    const struct ctl_action *ctl = &t->s->steps[st->index].action.ctl;
-    for (size_t i = 0; i < ctl->call_count; i++) {
-        if (ctl->calls[i].is_optional) {
-            return false;
-        }
-    }
-    return t->journal->ops.items[st->record->op].outcome == LOAD_REFUSED &&
-           !(ctl->script != NULL && tally_of(t, st->client).succeeded > 0);
-}
-
-/* Lists a written command that has sent no request or was refused, because later checks may rely on
- * its effect. With `expect`, the step says itself what has to happen. A command that may use every
- * member fails to connect only in an outage, which the summary shows. */
-static void note_unsent(struct timeline *t, const struct step_state *st, const char *error)
-{
-    const struct step *step = &t->s->steps[st->index];
-    const struct op *op = &t->journal->ops.items[st->record->op];
-    const bool has_unseen_calls = tool_of_step(t, st->index) == TOOL_DOWNGRADE;
-    if (step->drawn || step->is_asked || step->expect.present || has_unseen_calls) {
-        return;
-    }
-    const struct command_calls calls = command_calls(st->client);
-    const struct call *unsent =
-        endpoints_unsent_call(t->journal, st->client->name, op->call_ns, INT64_MAX);
-    struct buf why = {.mem = t->mem};
-    if (unsent != NULL && !op->usual) {
-        buf_add_str(&why, "sent no request. ");
-        endpoints_explain(t->journal, unsent, &why);
-    } else if (calls.last == NULL && !calls.logs_in && error != NULL) {
-        buf_printf(&why, "sent no request: %.*s", (int)strcspn(error, "\n"), error);
-    } else if (strcmp(op->kind, "help") == 0) {
-        buf_add_str(&why, "sent no request: it only prints help");
-    } else if (error != NULL && !step_is_optional(step) && is_refused(t, st, error) &&
-               !may_be_refused(t)) {
-        buf_printf(&why, "was refused: %.*s; if that is intended, write `expect: error`",
-                   (int)strcspn(error, "\n"), error);
-    }
-    if (why.len > 0) {
-        step_not_done(t, st->index, NOT_DONE_NO_EFFECT, buf_cstr(&why));
-    }
-    buf_fini(&why);
-}
-
 void command_ended(struct timeline *t, const struct step_state *st, const char *result)
 {
     struct command_calls calls = command_calls(st->client);
@@ -274,7 +205,7 @@ void command_ended(struct timeline *t, const struct step_state *st, const char *
         tell_partial_failure(t, st, calls.requests);
     }
     keep_printed(t, st, result);
-    note_unsent(t, st, code != 0 ? result : NULL);
+    command_note_gap(t, st, code != 0 ? result : NULL);
     /* A member may end the call a little before the client's deadline. */
     int64_t patience_ns = st->line.timeout_ns;
     op->gave_up = op->outcome == LOAD_UNKNOWN &&
@@ -295,7 +226,7 @@ void commands_end(struct timeline *t)
         const struct step_state *st = &t->steps[i];
         if (st->line.endless && st->node != NULL) {
             st->record->endless = true;
-            note_unsent(t, st, NULL);
+            command_note_gap(t, st, NULL);
             expect_fill(t, i);
             st->record->output =
                 text_copy_slice(t->journal->mem, task_output(st->node, ENV_STDOUT));

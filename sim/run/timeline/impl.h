@@ -293,6 +293,12 @@ const char *members_fill(struct timeline *t, const char *text);
 /* command_result.c */
 /* Records what the command of a step has done. `result` is what it printed. */
 void command_ended(struct timeline *t, const struct step_state *st, const char *result);
+enum load_outcome command_call_outcome(struct timeline *t, const struct call *call);
+
+/* command_gaps.c */
+/* Lists a written command that has sent no request, or has had no effect. `error` is NULL unless it
+ * has failed. */
+void command_note_gap(struct timeline *t, const struct step_state *st, const char *error);
 
 /* foreign_cluster.c */
 /* Adds its machine if a step needs the directory, or if `nemesis` may draw such a step. */

@@ -76,6 +76,17 @@ def campaign(case, *words, code=0):
                         code=code)
 
 
+class OptionalCalls(Case):
+    def test_an_optional_deletion_waives_no_other_call(self):
+        driver = DRIVER.replace('"result": "ok"', '"result": "failed" if request["key"] == "bad" else "ok"')
+        scenario = ("members: 1\nsettle: none\nuntil: 1s\n"
+                    "timeline: [{ctl: put b 1}, {calls: [Put: {key: %s}, {DeleteRange: {key: b}, optional: true}]}]")
+        write(self, driver, scenario % "good")
+        run_toy(self)
+        write(self, driver, scenario % "bad")
+        self.assertIn("was refused: failed", " ".join(run_toy(self, code=6).split()))
+
+
 class Concurrency(Case):
     def most_inside(self, said):
         return max(map(int, re.findall(r" log +(\d+) inside", said)))

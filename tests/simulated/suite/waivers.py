@@ -97,9 +97,36 @@ class Steps(GapsCase):
         self.assert_passes(refused % ", expect: error")
         self.assert_gap("timeline: [{at: 0s, ctl: put a 1}, {calls: [AuthEnable: {}]}]", '"AuthEnable" never took effect')
 
-    def test_only_a_random_fault_explains_a_refused_command(self):
+    def test_each_call_of_a_list_counts(self):
+        self.assert_gap("timeline: [{calls: [Put: {key: a}, Put: {key: b, lease: 7}, Put: {key: c}]}]", "lease not found")
+        self.assert_gap("timeline: [{calls: [{DeleteRange: {key: ''}, optional: true}]}, {ctl: put a 1}]", "key is not provided")
+
+    def test_a_scripted_fault_does_not_explain_a_refused_command(self):
         self.assert_gap("timeline: [{ctl: put a 1}, {crash: follower, for: 1s}, {at: 2s, ctl: member add n4}]", "never took effect")
-        self.assert_passes("timeline: [{ctl: put a 1}, {at: 2s, ctl: auth enable}]\nuntil: 3s\nnemesis: {pause: {mean-every: 100ms, for: 10ms}}")
+
+    def test_a_random_fault_explains_only_the_errors_that_it_can_cause(self):
+        keys = "timeline: [{ctl: put a 1}, {at: 2s, ctl: %s}]\nuntil: 3s\nnemesis: {pause: {mean-every: 100ms, for: 10ms}}"
+        self.assert_passes(keys % "put a 1 --lease 7")
+        self.assert_gap(keys % "auth enable", "root user does not exist")
+
+    def test_after_a_random_fault_a_failed_command_explains_a_later_refusal(self):
+        keys = ("timeline: [{ctl: put a 1}, {at: 1s, ctl: put b 1 --lease 7%s}, {ctl: put b --ignore-value}]\nuntil: 2s\n"
+                "nemesis: {pause: {mean-every: 100ms, for: 10ms}}")
+        self.assert_passes(keys % "")
+        self.assert_gap(keys % ", expect: error", "key not found")
+
+    def test_a_transaction_that_does_nothing_has_to_expect_that(self):
+        keys = 'timeline: [{ctl: put a 1}, {ctl: txn, stdin: "value(\\"a\\") = \\"%d\\"\\n\\nput b 1\\n\\n%s\\n"%s}]'
+        self.assert_gap(keys % (2, "", ", expect: ok"), "its comparison was false")
+        self.assert_passes(keys % (1, "", ", expect: ok"))
+        self.assert_passes(keys % (2, "", ", expect: {contains: FAILURE}"))
+        self.assert_passes(keys % (2, "put c 1\\n", ""))
+
+    def test_not_all_expectations_may_end_before_the_first_fault(self):
+        keys = CLUSTER + "timeline: [{at: 2s, crash: n3, for: 1s}]\nexpect: [{during: 0s .. 2s, writes: must}%s]"
+        self.assert_gap(keys % "", "all expectations end before the first fault")
+        self.assert_passes(keys % ", {at: end, leader: n1}")
+        self.assert_passes((keys % "").replace("for: 1s", "for: 1s, as: down").replace(".. 2s", ".. down"))
 
     def test_a_login_may_time_out_in_an_outage(self):
         self.assert_passes("timeline: [{at: 0s, ctl: 'user add root:pw'}, {ctl: user grant-role root root}, {ctl: auth enable},\n"
@@ -122,6 +149,22 @@ class Steps(GapsCase):
     def test_a_recurring_step_needs_only_one_firing_with_a_victim(self):
         said = self.outputs(CLUSTER + "timeline: [{every: 500ms, crash: leader, for: 200ms}]", 0)
         self.assertIn("hit no member", said[0])
+
+
+class Etcd(GapsCase):
+    def assert_run(self, keys, code, words=""):
+        self.scenario("a", "on: sim:etcd\n" + keys, members=3)
+        self.assertIn(words, " ".join(self.shell("quorate run a.yaml", code).split()))
+
+    def test_a_refused_command_has_to_expect_that(self):
+        self.assert_run("timeline: [{ctl: put a 1}, {ctl: auth enable}]", UNDECIDED, "root user does not exist")
+        self.assert_run("timeline: [{calls: [Put: {key: a}, Put: {key: b, lease: 7}]}]", UNDECIDED, "lease not found")
+        self.assert_run("timeline: [{ctl: put a 1}, {ctl: auth enable, expect: error}]", 0)
+
+    def test_clients_have_to_meet_a_fault(self):
+        keys = "load: {rate: 20/s, for: %s}\ntimeline: [{at: 2s, crash: follower, for: 1s}]\nuntil: 4s\nexpect: [{at: end, served: '>= 10%%'}]"
+        self.assert_run(keys % "1s", UNDECIDED, "the clients had stopped before the first fault")
+        self.assert_run(keys % "4s", 0)
 
 
 class Events(GapsCase):

@@ -19,7 +19,7 @@
 #define DEPTH_MAX      32
 #define NODES_MAX      256
 #define ROLE_COUNT     5
-#define FUNCTION_COUNT 24
+#define FUNCTION_COUNT 25
 
 enum type {
     TYPE_BAD,
@@ -292,7 +292,7 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
     static const struct {
         const char *name;
         enum predicate_op op;
-        int value; /* enum nemesis_aim, or enum call_moment */
+        int value; /* enum nemesis_aim, snapshot_origin or call_moment */
     } functions[FUNCTION_COUNT] = {{"role", PRED_ROLE, 0},
                                    {"term", PRED_TERM, 0},
                                    {"commit", PRED_COMMIT, 0},
@@ -311,7 +311,8 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                                    {"election", PRED_EVENT, AIM_ELECTION},
                                    {"vote", PRED_EVENT, AIM_VOTE},
                                    {"change", PRED_EVENT, AIM_CHANGE},
-                                   {"snapshot", PRED_EVENT, AIM_SNAPSHOT},
+                                   {"snapshot", PRED_SNAPSHOT, SNAPSHOT_RECEIVED},
+                                   {"took-snapshot", PRED_SNAPSHOT, SNAPSHOT_TAKEN},
                                    {"campaign", PRED_EVENT, AIM_CAMPAIGN},
                                    {"write", PRED_EVENT, AIM_WRITE},
                                    {"ack", PRED_EVENT, AIM_ACK},
@@ -328,7 +329,8 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
     for (size_t i = 0; i < FUNCTION_COUNT; i++) {
         /* A member may be named like an event, a function of applications, or `stopping`. */
         bool is_free = is_of_apps(functions[i].op) || functions[i].op == PRED_EVENT ||
-                       functions[i].op == PRED_CALL || functions[i].op == PRED_STOPPING;
+                       functions[i].op == PRED_SNAPSHOT || functions[i].op == PRED_CALL ||
+                       functions[i].op == PRED_STOPPING;
         if (strcmp(word, functions[i].name) == 0 && (!is_free || x->t->text[start + len] == '(')) {
             struct predicate *n = node(x, functions[i].op, start);
             n->value = functions[i].value;

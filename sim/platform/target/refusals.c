@@ -141,6 +141,15 @@ static void need_calls(struct checking *c, struct position at)
     }
 }
 
+static void check_snapshot(struct checking *c, const struct predicate *p)
+{
+    if (p->value == SNAPSHOT_TAKEN && !target_can(c->target, SEES_EVENTS)) {
+        refuse(c, p->at, "`took-snapshot`: this platform does not show a member's own snapshots");
+    } else if (p->value == SNAPSHOT_RECEIVED && !target_can(c->target, SEES_ELECTIONS)) {
+        refuse(c, p->at, "`snapshot`: polling does not show snapshots");
+    }
+}
+
 static void check_predicate(struct checking *c, const struct predicate *p)
 {
     if (p == NULL) {
@@ -156,7 +165,9 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     } else if (p->op == PRED_TERM && !target_can(c->target, SEES_ELECTIONS)) {
         refuse(c, p->at, "`term`: polling shows only the term of the last applied entry");
     } else if (p->op == PRED_EVENT && (BIT(p->value) & aims_seen(c->target)) == 0) {
-        refuse(c, p->at, "polling does not show votes, writes to the log and snapshots");
+        refuse(c, p->at, "polling does not show votes and writes to the log");
+    } else if (p->op == PRED_SNAPSHOT) {
+        check_snapshot(c, p);
     } else if (p->op == PRED_ROLE_NAME && !target_can(c->target, SEES_ELECTIONS) &&
                (p->value == ROLE_CANDIDATE || p->value == ROLE_PRE_CANDIDATE)) {
         refuse(c, p->at, "polling does not tell a candidate from a follower");

@@ -31,7 +31,12 @@
 static struct cue cue_of(const struct nemesis *nemesis, const struct member *m,
                          enum nemesis_aim event)
 {
-    struct cue cue = {.present = true,
+    /* A recorded step would wait for `snapshot`, which counts only those that were received. */
+    const bool is_own_snapshot =
+        event == AIM_SNAPSHOT &&
+        nemesis->timeline->progress[m->index].snapshot_ns[SNAPSHOT_RECEIVED] !=
+            journal_now(nemesis->journal);
+    struct cue cue = {.present = !is_own_snapshot,
                       .event = event,
                       .member = m->index,
                       .event_ns = journal_now(nemesis->journal)};

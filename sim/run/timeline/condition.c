@@ -209,53 +209,37 @@ static bool is_pending(const struct timeline *t)
     return false;
 }
 
-/* The events that a condition counts. */
-struct event_filter {
-    int64_t since_ns;
-    bool counts_own_snapshots; /* besides those that the member receives */
-};
-
-static bool has_happened(const struct timeline *t, const struct predicate *p,
-                         struct event_filter filter)
+static bool has_happened(const struct timeline *t, const struct predicate *p, int64_t since_ns)
 {
     size_t member = member_of(t, &p->who);
     if (member == SIZE_MAX) {
         return false;
     }
-    if (p->value == AIM_SNAPSHOT && !filter.counts_own_snapshots) {
-        return t->progress[member].snapshot_ns > filter.since_ns;
+    if (p->op == PRED_SNAPSHOT) {
+        return t->progress[member].snapshot_ns[p->value] > since_ns;
     }
-    return t->notes[member].event_ns[p->value] > filter.since_ns;
+    return t->notes[member].event_ns[p->value] > since_ns;
 }
 
-static bool holds(struct timeline *t, const struct predicate *p, struct event_filter filter)
+bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns)
 {
     switch (p->op) {
-    case PRED_AND: return holds(t, p->a, filter) && holds(t, p->b, filter);
-    case PRED_OR: return holds(t, p->a, filter) || holds(t, p->b, filter);
-    case PRED_NOT: return !holds(t, p->a, filter);
+    case PRED_AND: return predicate_holds(t, p->a, since_ns) && predicate_holds(t, p->b, since_ns);
+    case PRED_OR: return predicate_holds(t, p->a, since_ns) || predicate_holds(t, p->b, since_ns);
+    case PRED_NOT: return !predicate_holds(t, p->a, since_ns);
     case PRED_COMPARE: return comparison_holds(t, p);
     case PRED_JOINED: return members_have_joined(t, members_awaited(t, &p->who));
     case PRED_STABLE: return is_stable(t, p->value);
     case PRED_RUNNING: return all_run(t, &p->who);
     case PRED_STOPPING: return is_stopping(t, who_resolve(t, &p->who));
     case PRED_READY: return all_are_ready(t, &p->who);
-    case PRED_PRINTED: return printed_since(t, p, filter.since_ns);
-    case PRED_CALL: return call_came_since(t, p, filter.since_ns);
+    case PRED_PRINTED: return printed_since(t, p, since_ns);
+    case PRED_CALL: return call_came_since(t, p, since_ns);
     case PRED_PENDING: return is_pending(t);
-    case PRED_EVENT: return has_happened(t, p, filter);
+    case PRED_EVENT:
+    case PRED_SNAPSHOT: return has_happened(t, p, since_ns);
     default: UNREACHABLE();
     }
-}
-
-static bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns)
-{
-    return holds(t, p, (struct event_filter){.since_ns = since_ns, .counts_own_snapshots = true});
-}
-
-bool predicate_is_reached(struct timeline *t, const struct predicate *p, int64_t since_ns)
-{
-    return holds(t, p, (struct event_filter){.since_ns = since_ns, .counts_own_snapshots = false});
 }
 
 /* Schedules a step whose condition has become true. Without `after` it fires as the next event, at

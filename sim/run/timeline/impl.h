@@ -321,9 +321,8 @@ void discovery_service_crash(struct timeline *t);
 void discovery_service_start(struct timeline *t);
 
 /* condition.c */
-/* Evaluates a condition of `reaches`. There `snapshot` counts only a snapshot that the member
- * receives: its own ones come in any long run, and etcd does not show them. */
-bool predicate_is_reached(struct timeline *t, const struct predicate *p, int64_t since_ns);
+/* Evaluates a condition. Events and lines count from `since_ns` on. */
+bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns);
 /* True if the condition of some step depends on the number of disk requests. */
 bool predicates_ask_disks(const struct timeline *t);
 
@@ -401,7 +400,6 @@ void expiries_note_commit(struct timeline *t, const struct member *m, index_t co
 void situation_reached(struct timeline *t, enum situation situation);
 void situations_observe(struct timeline *t, const struct member *m, const struct obs_event *e);
 void situations_note_event(struct timeline *t, const struct member *m, enum nemesis_aim event);
-void situations_note_snapshot(struct timeline *t, const struct member *m);
 void situations_note_change(struct timeline *t, const struct oracle_config *before);
 /* To be called when the view of the member has a new configuration. */
 void situations_note_config(struct timeline *t, const struct member *m);

@@ -15,6 +15,15 @@ void protocol_event(struct timeline *t, const struct member *m, enum nemesis_aim
     t->changed = t->changed || t->watched > 0;
 }
 
+static void note_snapshot(struct timeline *t, const struct member *m, enum snapshot_origin origin)
+{
+    t->progress[m->index].snapshot_ns[origin] = journal_now(t->journal);
+    t->changed = t->changed || t->watched > 0;
+    if (origin == SNAPSHOT_RECEIVED) {
+        situation_reached(t, SITUATION_SNAPSHOT);
+    }
+}
+
 void protocol_note_return(struct timeline *t, const struct member *m)
 {
     if (t->journal->phase == RUN_TIMELINE) {
@@ -71,6 +80,11 @@ void protocol_observe(struct timeline *t, const struct member *m, const struct o
 {
     struct raft_progress *own = &t->progress[m->index];
     enum nemesis_aim event = event_of(m, e);
+    if (e->kind == OBS_SNAPSHOT && e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
+        note_snapshot(t, m, SNAPSHOT_RECEIVED);
+    } else if (e->kind == OBS_SNAPSHOT && e->snapshot.what == OBS_SNAPSHOT_TAKEN) {
+        note_snapshot(t, m, SNAPSHOT_TAKEN);
+    }
     if (event != AIMS) {
         protocol_event(t, m, event);
     }
@@ -125,8 +139,8 @@ static void note_received(struct timeline *t, const struct member *m, const stru
         /* A snapshot that was not acknowledged may have been lost in a crash. */
         own->last = e->index;
         own->last_term = e->log_term;
+        note_snapshot(t, m, SNAPSHOT_RECEIVED);
         protocol_event(t, m, AIM_SNAPSHOT);
-        situations_note_snapshot(t, m);
     } else if (e->type == ETCD_READ_INDEX || e->type == ETCD_READ_INDEX_RESULT) {
         protocol_event(t, m, AIM_READ);
     } else if (e->type == ETCD_TIMEOUT_NOW) {

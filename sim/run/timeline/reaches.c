@@ -46,7 +46,7 @@ static void check(struct timeline *t, size_t index)
         return;
     }
     /* A line from the moment of a step may have come before it. */
-    if (reach->when == NULL || predicate_is_reached(t, reach->when, from_ns + follows_step)) {
+    if (reach->when == NULL || predicate_holds(t, reach->when, from_ns + follows_step)) {
         t->reaches[index] = REACH_SEEN;
         engine_trace(t->engine, 0, "reached", "%s", reach->text);
     }

@@ -67,12 +67,6 @@ void situations_note_event(struct timeline *t, const struct member *m, enum neme
     }
 }
 
-void situations_note_snapshot(struct timeline *t, const struct member *m)
-{
-    t->progress[m->index].snapshot_ns = journal_now(t->journal);
-    situation_reached(t, SITUATION_SNAPSHOT);
-}
-
 void situations_note_change(struct timeline *t, const struct oracle_config *before)
 {
     situation_reached(t, SITUATION_CHANGE);
@@ -95,7 +89,7 @@ void situations_note_config(struct timeline *t, const struct member *m)
 {
     struct raft_progress *own = &t->progress[m->index];
     reached_if(t, SITUATION_SNAPSHOT_CHANGE,
-               is_recent(t, own->snapshot_ns) && own->config.voter_count > 0 &&
+               is_recent(t, own->snapshot_ns[SNAPSHOT_RECEIVED]) && own->config.voter_count > 0 &&
                    !config_same_members(&own->config, &m->view->config));
     own->config = m->view->config;
 }
@@ -109,9 +103,6 @@ static void note_end_of_role(struct timeline *t, const struct member *m)
 
 void situations_observe(struct timeline *t, const struct member *m, const struct obs_event *e)
 {
-    if (e->kind == OBS_SNAPSHOT && e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
-        situations_note_snapshot(t, m);
-    }
     reached_if(t, SITUATION_TRANSFER, e->kind == OBS_TRANSFER);
     if (e->kind != OBS_ROLE || e->role.role == OBS_LEADER) {
         return;
@@ -134,7 +125,7 @@ void situations_note_down(struct timeline *t, const struct member *m)
                view->vote_term != 0 && view->vote_term == view->term && view->leader == 0);
     reached_if(t, SITUATION_TRUNCATION_DOWN,
                is_recent(t, t->notes[m->index].event_ns[AIM_TRUNCATE]));
-    reached_if(t, SITUATION_SNAPSHOT_DOWN, is_recent(t, own->snapshot_ns));
+    reached_if(t, SITUATION_SNAPSHOT_DOWN, is_recent(t, own->snapshot_ns[SNAPSHOT_RECEIVED]));
     reached_if(t, SITUATION_RECOVERY_DOWN, own->is_returning);
     reached_if(t, SITUATION_ALL_DOWN, (journal_running(t->journal) & ~bit(m->index)) == 0);
 }

@@ -27,7 +27,8 @@ enum predicate_op {
     /* true if the event `value` (enum nemesis_aim) of the member `who` has happened since the step
      * began to wait */
     PRED_EVENT,
-    PRED_CALL, /* likewise, if `call` has reached the moment `value` (enum call_moment) */
+    PRED_SNAPSHOT, /* likewise, if `who` has got a snapshot of the enum snapshot_origin `value` */
+    PRED_CALL,     /* likewise, if `call` has reached the moment `value` (enum call_moment) */
     /* Operators whose result is a member. */
     PRED_MEMBER, /* the member that `who` names; its kind is WHO_MEMBER or WHO_LEADER */
     PRED_NOBODY,
@@ -46,6 +47,12 @@ enum predicate_op {
     PRED_DISK_OPS,
     PRED_PLUS, /* the sum of `a` and `b` */
     PRED_MINUS
+};
+
+enum snapshot_origin {
+    SNAPSHOT_RECEIVED,
+    SNAPSHOT_TAKEN,
+    SNAPSHOT_ORIGINS
 };
 
 enum scenario_role {

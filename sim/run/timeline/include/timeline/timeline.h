@@ -125,8 +125,8 @@ struct raft_progress {
     term_t last_term;
     index_t acknowledged;
     index_t commit;
-    index_t campaign_last; /* its last entry when it last campaigned */
-    int64_t snapshot_ns;   /* when it last received a snapshot; 0: never */
+    index_t campaign_last;                 /* its last entry when it last campaigned */
+    int64_t snapshot_ns[SNAPSHOT_ORIGINS]; /* when it last got such a snapshot; 0: never */
     struct oracle_config config;
     bool is_returning; /* it has had no leader since it was started or reconnected */
     bool was_elected_last;

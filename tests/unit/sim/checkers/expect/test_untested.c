@@ -245,13 +245,15 @@ static void test_share_names_the_load_that_had_stopped(void **state)
                 VERDICT_UNDECIDED, "api had stopped");
 }
 
-static void test_own_snapshot_counts_in_a_step_but_not_in_reaches(void **state)
+static void test_own_snapshot_is_not_a_received_one(void **state)
 {
     (void)state;
 #define SNAPSHOTS THREE "flags: {snapshot-count: 5}\nprobe: {put: 50ms}\nuntil: 2s\n"
     assert_gap(SNAPSHOTS "reaches: ['snapshot(n3)']\n", "snapshot(n3)");
-    assert_no_caveat(SNAPSHOTS
-                     "timeline: [{when: snapshot(n3), within: 1s, crash: n3, for: 100ms}]\n");
+    assert_no_caveat(SNAPSHOTS "reaches: ['took-snapshot(n3)']\n");
+#define AWAITS(event) SNAPSHOTS "timeline: [{when: " event ", within: 1s, crash: n3, for: 100ms}]\n"
+    assert_ends(AWAITS("snapshot(n3)"), VERDICT_UNMET, "crash n3");
+    assert_no_caveat(AWAITS("took-snapshot(n3)"));
 }
 
 int main(void)
@@ -272,7 +274,7 @@ int main(void)
         cmocka_unit_test(test_absent_key_may_be_written_in_another_case),
         cmocka_unit_test(test_load_that_sends_no_request_is_named),
         cmocka_unit_test(test_share_names_the_load_that_had_stopped),
-        cmocka_unit_test(test_own_snapshot_counts_in_a_step_but_not_in_reaches),
+        cmocka_unit_test(test_own_snapshot_is_not_a_received_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,6 +18,16 @@ static struct claim *claim_of(struct inner *inner)
     return container_of(inner, struct claim, inner);
 }
 
+/* Builds the transaction that deletes the key unless it was created again. */
+static void guard_deletion(const struct claim *claim, struct guard *guard,
+                           Etcdserverpb__DeleteRangeRequest *gone)
+{
+    etcdserverpb__delete_range_request__init(gone);
+    gone->key = pb_bytes(buf_slice(&claim->key));
+    guard_init(guard, buf_slice(&claim->key), claim->created);
+    guard_delete(guard, gone);
+}
+
 /* Deletes the key with the client's permissions, without waiting for the result. If that fails, the
  * end of the lease deletes it. */
 static void withdraw(const struct claim *claim)
@@ -26,10 +36,7 @@ static void withdraw(const struct claim *claim)
     struct guard guard;
     Etcdserverpb__DeleteRangeRequest gone;
     PROBE("server.claim_withdrawn");
-    etcdserverpb__delete_range_request__init(&gone);
-    gone.key = pb_bytes(buf_slice(&claim->key));
-    guard_init(&guard, buf_slice(&claim->key), claim->created);
-    guard_delete(&guard, &gone);
+    guard_deletion(claim, &guard, &gone);
     struct request *request = request_new(server, ENTRY_TXN, claim->pending.call);
     request->call = NULL; /* the client's call ends now, so it gets no answer to this request */
     pb_pack(&guard.txn.base, &request->payload);
@@ -158,11 +165,33 @@ static void look(struct claim *claim)
     call(claim, "Range", &before.base, looked);
 }
 
+static void resigned(struct inner *inner, const ProtobufCMessage *message)
+{
+    struct claim *claim = claim_of(inner);
+    if (message == NULL) {
+        inner_fail(inner, &claim->pending);
+    } else {
+        port_call_finish(pending_take(&claim->pending), GRPC_UNKNOWN,
+                         slice_str(err_text(ERR_ETCD_LEASE_NOT_FOUND)));
+    }
+}
+
+/* As in etcd, a candidate without a lease deletes the key that it has found, and then fails. */
+static void resign(struct claim *claim)
+{
+    struct guard guard;
+    Etcdserverpb__DeleteRangeRequest gone;
+    guard_deletion(claim, &guard, &gone);
+    call(claim, "Txn", &guard.txn.base, resigned);
+}
+
 static void proclaimed(struct inner *inner, const ProtobufCMessage *message)
 {
     struct claim *claim = claim_of(inner);
     const Etcdserverpb__TxnResponse *response = (const Etcdserverpb__TxnResponse *)message;
-    if (response == NULL) {
+    if (response == NULL && inner_failed_with(inner, ERR_ETCD_LEASE_NOT_FOUND)) {
+        resign(claim);
+    } else if (response == NULL) {
         inner_fail(inner, &claim->pending);
     } else if (response->succeeded) {
         look(claim);

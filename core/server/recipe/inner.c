@@ -108,6 +108,15 @@ void inner_cancel(struct inner *inner)
     }
 }
 
+bool inner_failed_with(const struct inner *inner, int err)
+{
+    struct slice text;
+    enum grpc_status status;
+    bool ended = grpc_local_ended(inner->local, &status, &text);
+    ASSERT(ended);
+    return slice_eq_str(text, err_text(err));
+}
+
 void inner_fail(struct inner *inner, struct pending *pending)
 {
     struct buf copy;

@@ -58,6 +58,8 @@ void inner_begin(struct inner *inner, struct grpc_call *client,
 void inner_pause(struct inner *inner, bool paused);
 void inner_continue(struct inner *inner);
 void inner_cancel(struct inner *inner);
+/* Returns true if the inner call, which has ended, has failed with this error. */
+bool inner_failed_with(const struct inner *inner, int err);
 /* Ends the client's call with the error of the inner call, which has ended. */
 void inner_fail(struct inner *inner, struct pending *pending);
 

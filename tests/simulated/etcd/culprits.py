@@ -1,11 +1,14 @@
-"""A correct etcd passes, and a failure names its own bug, call and beginning: culprits.py QUORATE [TEST]."""
+"""A correct etcd passes, and a failure names its own bug, call and beginning: culprits.py QUORATE BREAK_ETCD [TEST]."""
 import pathlib
 import re
+import shutil
 import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from support.case import ABORTED, UNSAFE, BaseCase
+
+BREAK_ETCD = pathlib.Path(sys.argv.pop(1)).resolve()
 
 
 class Case(BaseCase):
@@ -18,10 +21,12 @@ class Case(BaseCase):
 
 class CorrectEtcd(Case):
     def test_a_campaign_whose_lease_is_gone_deletes_its_old_key(self):
-        self.run_etcd(self.write_scenario(
+        file = self.write_scenario(
             "members: 1", "at: 0s, ctl: put e/7 old",
             "calls: {Campaign: {name: e, lease: 7, value: new}}, expect: {error: requested lease not found}",
-            "ctl: get e/7, expect: empty"))
+            "ctl: get e/7, expect: empty")
+        self.run_etcd(file)
+        self.stdout("run", "--on=sim", file)
 
     def test_a_rejected_addition_and_promotion_add_no_voter(self):
         add = "ctl: 'member add n4 --learner --peer-urls=${n4.peer}', via: n1"
@@ -56,6 +61,18 @@ class CorrectEtcd(Case):
         said = self.run_etcd(file, "--verbose")
         self.assertEqual(len(re.findall("n3 +exits by itself", said)), 1, said)
         self.assertNotIn("may have been told of a removal", " ".join(said.split()))
+
+
+class BrokenEtcd(Case):
+    def test_a_failed_campaign_does_not_excuse_a_later_loss_of_its_key(self):
+        file = self.write_scenario(
+            "members: 1", "at: 0s, calls: {Campaign: {name: e, lease: 7}}, expect: {error: requested lease not found}",
+            "calls: [{LeaseGrant: {ID: 5, TTL: 60}}, {Put: {key: e/7, lease: 5}}, {Put: {key: e/7}}]",
+            "calls: {LeaseRevoke: {ID: 5}}", "ctl: get e/7")
+        self.run_etcd(file)
+        # The key stays attached to its first lease, whose revocation deletes it.
+        self.execute([BREAK_ETCD, shutil.which("etcd"), "skip", "lease.(*lessor).Detach", "broken"])
+        self.assertIn("linearizability/lost-write", self.stdout("run", "--on=sim:etcd=./broken", file, code=UNSAFE))
 
 
 class KnownBugs(Case):

@@ -326,6 +326,7 @@ void gaps_count(struct verifier *a)
 {
     struct pendings *p = a->pendings;
     lease_book_add_causes(a);
+    pendings_add_resignation_causes(a);
     sort_stable(p->causes_ns.items, p->causes_ns.count, sizeof(int64_t), by_time, NULL, a->mem);
     for (size_t i = 0; i < p->unanswered.count && !a->other_writers && !a->stopped; i++) {
         uint32_t revision = p->unanswered.items[i];

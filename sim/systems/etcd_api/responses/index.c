@@ -230,8 +230,8 @@ static void index_call(struct verifier *a, struct exchange *x)
         call_may_change(x->call) && !a->other_writers) {
         verifier_held(a, RULE_REFUSED_TOOK_EFFECT);
     }
-    if (!a->stopped && x->outcome == OUTCOME_FAILED && x->call->method == METHOD_CAMPAIGN &&
-        x->error == ERR_ETCD_LEASE_NOT_FOUND) {
+    /* An error has no revision, so a later epoch may inherit the deletion. */
+    if (!a->stopped && may_have_resigned(x)) {
         pendings_index_resignation(a, x, &u);
     }
     if (a->stopped || !may_have_effect(x)) {

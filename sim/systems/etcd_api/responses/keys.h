@@ -40,6 +40,7 @@ struct pending_call {
     const struct exchange *by;
     int64_t first;
     int64_t last;
+    bool ended;  /* it had no effect after its response */
     bool placed; /* its revision is known, and is no gap */
     bool plain;  /* it changes one key */
 };
@@ -82,7 +83,13 @@ struct unseen_deletion {
     const struct unseen_deletion *next;
 };
 
+struct resignation {
+    const struct pending_call *call;
+    struct model_key *key;
+};
+
 struct pendings {
+    ARRAY(struct resignation) resignations;
     ARRAY(struct pending_set *) ranges;
     ARRAY(int64_t) causes_ns;    /* for each possible cause of a revision: its earliest time */
     ARRAY(uint32_t) unanswered;  /* the revisions that need such a cause */
@@ -108,10 +115,11 @@ static inline struct version *version_at(const struct model_key *key, int64_t re
 /* unresolved_writes.c */
 /* Notes what a call may have written beyond what its answer shows. */
 void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u);
-/* For a Campaign whose lease was not found. If its key existed with another value, it has failed to
- * proclaim the new one, and has deleted the key (etcd, concurrency.Election.Campaign). */
+/* Notes the deletion of a call that may_have_resigned. */
 void pendings_index_resignation(struct verifier *a, const struct exchange *x,
                                 const struct unpacked *u);
+/* After the replay: adds those of these deletions to `causes_ns` that can have made a revision. */
+void pendings_add_resignation_causes(struct verifier *a);
 /* Adds the writes of these steps as one pending call. */
 struct pending_call *pendings_add(struct verifier *a, const struct exchange *x,
                                   const struct model_steps *steps);

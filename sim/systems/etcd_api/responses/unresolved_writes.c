@@ -1,6 +1,10 @@
 /* The writes that may have taken effect at an unknown revision, by key and by range. */
+#include "base/duration.h"
 #include "base/hash.h"
 #include "keys.h"
+
+/* A member waits at least so long for its own proposal (etcd, ServerConfig.ReqTimeout). */
+#define PROPOSAL_TIMEOUT_NS (5 * SEC_NS)
 
 static struct pending_set *set_of(struct verifier *a, struct model_range range)
 {
@@ -42,7 +46,7 @@ static void add_write(struct verifier *a, struct pending_list *list, struct pend
 static struct pending_call *add_call(struct verifier *a, const struct exchange *x)
 {
     struct pending_call *call = mem_zalloc(a->mem, 1, sizeof(*call));
-    *call = (struct pending_call){.by = x, .last = INT64_MAX};
+    *call = (struct pending_call){.by = x, .last = INT64_MAX, .ended = x->outcome == OUTCOME_OK};
     if (x->outcome != OUTCOME_OK || is_claim(x)) {
         *ARRAY_PUSH(a->mem, a->pendings->causes_ns) = x->call->sent_ns;
     }
@@ -102,8 +106,34 @@ void pendings_index_resignation(struct verifier *a, const struct exchange *x,
                                 const struct unpacked *u)
 {
     const struct model_range range = model_op_range(u->op);
-    key_of(model_key(&a->model, range.key))->implicit = true;
-    add_write(a, &set_of(a, range)->deletions, (struct pending_write){.call = add_call(a, x)});
+    struct pending_call *call = mem_zalloc(a->mem, 1, sizeof(*call));
+    /* The member responds after the deletion, or when it has given up waiting for it. */
+    const bool ended = x->call->end_ns - x->call->sent_ns < PROPOSAL_TIMEOUT_NS;
+    *call = (struct pending_call){.by = x, .last = INT64_MAX, .ended = ended};
+    add_write(a, &set_of(a, range)->deletions, (struct pending_write){.call = call});
+    *ARRAY_PUSH(a->mem, a->pendings->resignations) =
+        (struct resignation){call, model_key(&a->model, range.key)};
+}
+
+static bool may_have_deleted(struct verifier *a, const struct resignation *r)
+{
+    const struct call *call = r->call->by->call;
+    const int64_t last = verifier_ceiling(a, call->end_order);
+    for (int64_t at = verifier_floor(a, call->sent_order); at <= last && at < a->newest; at++) {
+        if (version_at(r->key, at) != NULL || key_doubt(a, r->key, at) & MAY_BE_PUT) {
+            return pending_fits(a, r->call, at, a->newest);
+        }
+    }
+    return false;
+}
+
+void pendings_add_resignation_causes(struct verifier *a)
+{
+    ARRAY_EACH (r, a->pendings->resignations) {
+        if (may_have_deleted(a, r)) {
+            *ARRAY_PUSH(a->mem, a->pendings->causes_ns) = r->call->by->call->sent_ns;
+        }
+    }
 }
 
 void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u)
@@ -129,7 +159,7 @@ bool pending_fits(const struct verifier *a, const struct pending_call *call, int
 {
     const struct exchange *x = call->by;
     int64_t last = call->last < until ? call->last : until;
-    if (x->outcome == OUTCOME_OK && revision_at(a, last)->not_before > x->call->end_order) {
+    if (call->ended && revision_at(a, last)->not_before > x->call->end_order) {
         last = verifier_ceiling(a, x->call->end_order);
     }
     int64_t gap = revision_at(a, last)->last_gap;

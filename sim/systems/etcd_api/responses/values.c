@@ -120,6 +120,15 @@ static void add_step(struct values *v, const struct exchange *x, const struct un
     *ARRAY_PUSH(a->mem, v->calls) = (uint32_t)(x - a->exchanges);
 }
 
+/* Replaces the put of a Campaign by the deletion that it may have made instead. */
+static void resign(struct verifier *a, struct unpacked *u)
+{
+    Etcdserverpb__DeleteRangeRequest *deletion =
+        model_message(a->scratch, &etcdserverpb__delete_range_request__descriptor);
+    deletion->key = u->op->request_put->key;
+    u->steps.items[0] = u->op = model_op(a->scratch, deletion);
+}
+
 void verifier_values(struct verifier *a)
 {
     static const char *const alone[] = {"a second check that ignores revisions finds no violation",
@@ -142,6 +151,10 @@ void verifier_values(struct verifier *a)
             for (size_t i = 0; i < u.steps.count; i++) {
                 add_step(&v, x, &u, i);
             }
+        } else if (may_have_resigned(x)) {
+            verifier_unpack(a, x, &u);
+            resign(a, &u);
+            add_step(&v, x, &u, 0);
         }
     }
     limits.steps = STEPS_EACH * v.calls.count > STEPS ? STEPS_EACH * v.calls.count : STEPS;

@@ -173,6 +173,12 @@ static inline bool is_claim(const struct exchange *x)
 {
     return x->call->method == METHOD_LOCK || x->call->method == METHOD_CAMPAIGN;
 }
+/* True for a Campaign whose lease was not found. If its key existed, it has failed to proclaim the
+ * new value, and has resigned, which deletes the key (etcd, concurrency.Election.Campaign). */
+static inline bool may_have_resigned(const struct exchange *x)
+{
+    return x->call->method == METHOD_CAMPAIGN && x->error == ERR_ETCD_LEASE_NOT_FOUND;
+}
 static inline bool is_lease_call(const struct exchange *x)
 {
     return x->call->method >= METHOD_LEASE_GRANT && x->call->method <= METHOD_LEASE_KEEP_ALIVE;

@@ -18,6 +18,39 @@ SHOWN(an_unanswered_deletion_needs_a_revision, "linearizability: lost-write",
     ok(METHOD_RANGE, A, wrong ? 2 : 3, "");
 }
 
+#define CAMPAIGN_1 "'name':'bA==','lease':1,'value':'bbbb'" /* its key is LOCK_1 */
+
+LIMIT(a_campaign_without_a_lease_deletes_its_key_only_before_it_fails,
+      "linearizability: lost-write")
+{
+    ok(METHOD_PUT, LOCK_1, 2, "");
+    refuse(METHOD_CAMPAIGN, CAMPAIGN_1, ERR_ETCD_LEASE_NOT_FOUND);
+    if (wrong) {
+        ok(METHOD_RANGE, B, 2, "");
+    }
+    ok(METHOD_RANGE, LOCK_1, 3, "");
+}
+
+LIMIT(a_campaign_deletes_its_key_later_only_if_its_proposal_may_have_timed_out,
+      "linearizability: lost-write")
+{
+    ok(METHOD_PUT, LOCK_1, 2, "");
+    ask(METHOD_CAMPAIGN, CAMPAIGN_1);
+    now += wrong ? 4900 * MS_NS : 5 * SEC_NS;
+    report(METHOD_CAMPAIGN, CLIENT_FINISHED, slice_str(err_text(ERR_ETCD_LEASE_NOT_FOUND)),
+           ERR_ETCD_LEASE_NOT_FOUND);
+    ok(METHOD_RANGE, B, 2, "");
+    ok(METHOD_RANGE, LOCK_1, 3, "");
+}
+
+LIMIT(a_campaign_without_a_lease_makes_a_revision_only_if_its_key_exists,
+      "linearizability: phantom")
+{
+    ok(METHOD_PUT, wrong ? LOCK_2 : LOCK_1, 2, "");
+    refuse(METHOD_CAMPAIGN, CAMPAIGN_1, ERR_ETCD_LEASE_NOT_FOUND);
+    ok(METHOD_RANGE, B, 3, "");
+}
+
 LIMIT(an_unanswered_deletion_deletes_once, "linearizability: lost-write")
 {
     ok(METHOD_PUT, A, 2, "");
@@ -228,6 +261,15 @@ LIMIT(an_epoch_loses_only_later_writes, "linearizability: lost-write")
     ok(METHOD_RANGE, wrong ? A : B, 2, "");
 }
 
+LIMIT(a_later_epoch_inherits_the_deletion_of_a_campaign, "linearizability: lost-write")
+{
+    ok(METHOD_PUT, LOCK_1, 2, "");
+    ok(METHOD_PUT, LOCK_2, 3, "");
+    refuse(METHOD_CAMPAIGN, CAMPAIGN_1, ERR_ETCD_LEASE_NOT_FOUND);
+    begin_epoch(4);
+    ok(METHOD_RANGE, wrong ? LOCK_2 : LOCK_1, 4, "");
+}
+
 SHOWN(locks_are_judged_in_a_later_epoch, "lock: two holders", BROKEN(RULE_TWO_HOLDERS))
 {
     grant();
@@ -329,6 +371,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_deletion_excuses_only_its_own_keys),
         cmocka_unit_test(test_an_unanswered_deletion_needs_a_revision),
+        cmocka_unit_test(test_a_campaign_without_a_lease_deletes_its_key_only_before_it_fails),
+        cmocka_unit_test(
+            test_a_campaign_deletes_its_key_later_only_if_its_proposal_may_have_timed_out),
+        cmocka_unit_test(test_a_campaign_without_a_lease_makes_a_revision_only_if_its_key_exists),
         cmocka_unit_test(test_an_unanswered_deletion_deletes_once),
         cmocka_unit_test(test_an_unanswered_put_takes_effect_once),
         cmocka_unit_test(test_an_unseen_put_adds_one_version),
@@ -347,6 +393,7 @@ int main(void)
         cmocka_unit_test(test_a_lease_must_expire_under_a_stable_leader),
         cmocka_unit_test(test_a_revoked_lease_is_not_renewed),
         cmocka_unit_test(test_an_epoch_loses_only_later_writes),
+        cmocka_unit_test(test_a_later_epoch_inherits_the_deletion_of_a_campaign),
         cmocka_unit_test(test_locks_are_judged_in_a_later_epoch),
         cmocka_unit_test(test_watches_are_judged_in_a_later_epoch),
         cmocka_unit_test(test_progress_is_not_below_the_start_of_a_watch),

@@ -58,6 +58,15 @@ SHOWN(values_need_an_order_unless_others_write, "linearizability: no-order", BRO
     swap_without_an_answer();
 }
 
+LIMIT(the_key_of_a_campaign_without_a_lease_is_checked_by_values, "linearizability: no-order")
+{
+    refuse(METHOD_CAMPAIGN, "'name':'bA==','lease':1", ERR_ETCD_LEASE_NOT_FOUND);
+    ask(METHOD_PUT, wrong ? LOCK_1 ",'value':'xxxx'" : LOCK_1 ",'value':'yyyy'");
+    ask(METHOD_TXN, "'compare':[{" LOCK_1 ",'target':'VALUE','value':'yyyy'}],"
+                    "'success':[{'request_put':{" LOCK_1 ",'value':'zzzz'}}]");
+    ok(METHOD_RANGE, LOCK_1, 3, VALUE(LOCK_1, 2, 3, 2, "zzzz"));
+}
+
 SHOWN(only_an_application_explains_countless_revisions, "linearizability: phantom",
       EXEMPTED(EXEMPTION_ORDER_UNDECIDED);
       BEYOND(EXEMPTION_ORDER_UNDECIDED))
@@ -211,6 +220,7 @@ int main(void)
         cmocka_unit_test(test_only_an_unanswered_put_of_the_key_leaves_its_count_open),
         cmocka_unit_test(test_a_transaction_follows_its_compare),
         cmocka_unit_test(test_values_need_an_order_unless_others_write),
+        cmocka_unit_test(test_the_key_of_a_campaign_without_a_lease_is_checked_by_values),
         cmocka_unit_test(test_only_an_application_explains_countless_revisions),
         cmocka_unit_test(test_only_etcd_may_write_during_an_alarm),
         cmocka_unit_test(test_a_serializable_read_does_not_see_a_later_write),

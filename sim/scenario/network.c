@@ -274,8 +274,7 @@ const struct key_rule link_keys[] = {
     {"connections", read_connections, "=all | =existing",
      "`existing` selects the established connections; without another effect, they go silent"},
     {"clients", IN_LINK(clients), "bool",
-     "Affects the links of these members to `load` and applications instead; prefer the end "
-     "`clients`"},
+     "Affects the links of these members to `load` and `apps` instead; prefer the end `clients`"},
     {"messages", read_messages, "message-type | [message-type]",
      "Restricts `loss` and `delay` to these types of Raft messages"},
 };

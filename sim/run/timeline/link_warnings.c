@@ -32,7 +32,7 @@ static const char *advice_for(const struct action *a, enum link_reading reading)
     case READ_MINORITY:
         return "`minority` has only those that vote when the step begins; write `other-members`";
     case READ_CLIENTS_KEY:
-        return "`clients: true` hits only `load` and applications; remove it, and write `clients` "
+        return "`clients: true` hits only `load` and `apps`; remove it, and write `clients` "
                "as one end, as in `clients <-> n1`";
     case READ_FIRST_SITE:
         return a->kind == ACTION_LINK || a->partition == PARTITION_ONE_WAY

@@ -65,6 +65,12 @@ class Namespaces(Case):
         self.quorate("run", write(self, "link: clients <-> n1, duplicate: 1%", more="tls: true"), "--on", "etcd", "--",
                      "etcdctl", "endpoint", "status", "--cluster", PATIENT, "--dial-timeout=60s")
 
+    def test_the_key_clients_spares_the_command_and_is_then_a_gap(self):
+        file = write(self, "link: n1 -> n1, clients: true, loss: 100%", more="until: 300ms")
+        said = self.quorate("run", file, "--on", "quorated", "--", "quoratectl", "put", "a", "1", PATIENT, code=UNDECIDED)
+        self.assertIn("never took effect", said)
+        self.assertIn("hits only `load` and `apps`", " ".join(said.split()))
+
     def test_a_fault_of_the_clients_spares_the_links_between_members(self):
         file = write(self, "link: clients -> n2, port: 2379", "ctl: get a, via: n2, expect: {error: deadline}",
                      f"{PUT}, via: n1", members=2)

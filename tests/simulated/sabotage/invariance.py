@@ -101,19 +101,19 @@ class Counts(Case):
             with self.subTest(fault=fault, protocol=protocol, setting=setting):
                 run = tables.base(setting, ["n1", "n2", "n3"], [{"at": "1s", **fault, "for": "5s"}], leader="n2",
                                   apps={"service": {"endpoints": "n1", "env": {"APP_READS": "7"}}}, until="20s")
-                # Without pre-vote, n1 deposes the leader on its return, and time without a leader does not count.
-                run.scenario["flags"] = {**run.scenario.get("flags", {}), "pre-vote": True}
                 client = " ".join(tables.client_words("poll", protocol, "none", setting, is_twin=True))
                 run.words += ["--app", f"service={client}", "--files", "files"]
                 shutil.rmtree(self.runner.directory / "files", ignore_errors=True)
-                bounds = self.runner.result(run).report["figures"]["groups"]["service"]["bounds"]
+                figures = self.runner.result(run).report["figures"]
+                bounds = figures["groups"]["service"]["bounds"]
                 reads = json.loads((self.runner.directory / "files/service.1/reads.json").read_text())
                 failed = [read for read in reads if not read["served"]]
                 self.assertGreater(len(failed), 1)
                 self.assert_contains(len(reads) - len(failed), bounds["calls_served"])
                 self.assert_contains(len(failed), bounds["calls_failed"], bounds["calls_rejected"])
-                # The margin is the time in which etcdctl starts and exits.
-                self.assertGreaterEqual(bounds["longest_unserved_ns"]["upper"] / 1e9,
+                # The margin is the time in which etcdctl starts and exits. Time without a leader does not count as
+                # unserved: without pre-vote, n1 deposes the leader when the partition ends.
+                self.assertGreaterEqual((bounds["longest_unserved_ns"]["upper"] + figures["time_without_leader_ns"]) / 1e9,
                                         failed[-1]["ended"] - failed[0]["began"] - 0.1)
                 served_again = reads[reads.index(failed[-1]) + 1]
                 self.assertLessEqual(bounds["longest_unserved_ns"]["lower"] / 1e9, served_again["ended"] - failed[0]["began"])

@@ -3,7 +3,7 @@ scenario: store-sweep-catch-up
 about: |
   A member misses so many writes that it needs a snapshot, in which its keys are overwritten or deleted. At each file
   operation of its catch-up it crashes, loses power, or is paused during an election. It then has to serve those keys,
-  and to carry writes between two quorums. The driver needs `status`.
+  and to carry writes between two quorums. The driver needs `status` and `snapshot_received`.
 rounds: {cases: 24}
 vary:
   how: [crash, power-off, election]
@@ -35,6 +35,6 @@ timeline:
   - {relay: n3}
 reaches:
   - {at: point}
-  - {after: ready, when: 'printed(n3, "[Ss]napshot")', optional: true}   # not every store logs it
+  - {after: ready, when: snapshot(n3)}
   - {if: how == election, after: point, before: point.end,
      when: role(n1) != leader and role(n2) != leader or election(n1) or election(n2) or election(n3)}

@@ -3,7 +3,7 @@ scenario: store-sweep-snapshot
 about: |
   A member gets so many writes that it takes a snapshot. At each of its file operations it crashes, loses power, or is
   paused during an election. Keys are overwritten and deleted meanwhile. It then has to serve them, and to carry writes
-  between two bare quorums. The driver needs `status`.
+  between two bare quorums. The driver needs `status` and `snapshot_taken`.
 rounds: {cases: 8, from: 2}
 vary:
   how: [crash, power-off, election]
@@ -27,6 +27,6 @@ timeline:
   - {relay: n3}
 reaches:
   - {at: point}
-  - {after: ready, when: 'printed(n3, "[Ss]napshot")', optional: true}   # not every store logs it
+  - {after: ready, when: took-snapshot(n3)}
   - {if: how == election, after: point, before: point.end,
      when: role(n1) != leader and role(n2) != leader or election(n1) or election(n2) or election(n3)}

@@ -1,6 +1,7 @@
 /* Which ability each part of a scenario needs. A written part that lacks it is refused, and a
  * random fault is not drawn. */
 #include "impl.h"
+#include "target/snapshot_writes.h"
 
 #include "base/each.h"
 #include "base/text.h"
@@ -143,7 +144,12 @@ static void need_calls(struct checking *c, struct position at)
 
 static void check_snapshot(struct checking *c, const struct predicate *p)
 {
-    if (p->value == SNAPSHOT_TAKEN && !target_can(c->target, SEES_EVENTS)) {
+    if (c->target != NULL && c->target->driver != NULL) {
+        if (target_snapshot_text(c->target, p->value) == NULL) {
+            refuse(c, p->at, "the driver's `describe` has no `%s`",
+                   p->value == SNAPSHOT_TAKEN ? "snapshot_taken" : "snapshot_received");
+        }
+    } else if (p->value == SNAPSHOT_TAKEN && !target_can(c->target, SEES_EVENTS)) {
         refuse(c, p->at, "`took-snapshot`: this platform does not show a member's own snapshots");
     } else if (p->value == SNAPSHOT_RECEIVED && !target_can(c->target, SEES_ELECTIONS)) {
         refuse(c, p->at, "`snapshot`: polling does not show snapshots");

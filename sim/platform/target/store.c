@@ -17,6 +17,7 @@
 #define SHOWN_BYTES         600
 
 struct description {
+    struct mem *mem;
     struct driver *driver;
     struct slice name;
 };
@@ -74,6 +75,24 @@ static bool read_snapshot_writes(struct json_reader *r, struct description *d)
     return json_to_u64(r, writes) == 0 && *writes > 0 && *writes <= SNAPSHOT_WRITES_MAX;
 }
 
+static bool read_text(struct json_reader *r, struct mem *mem, const char **out)
+{
+    struct buf text = {.mem = mem};
+    const bool is_text = r->token == JSON_STRING && json_text(r, &text) == 0;
+    *out = buf_cstr(&text);
+    return is_text && **out != '\0';
+}
+
+static bool read_snapshot_received(struct json_reader *r, struct description *d)
+{
+    return read_text(r, d->mem, &d->driver->snapshot_texts[SNAPSHOT_RECEIVED]);
+}
+
+static bool read_snapshot_taken(struct json_reader *r, struct description *d)
+{
+    return read_text(r, d->mem, &d->driver->snapshot_texts[SNAPSHOT_TAKEN]);
+}
+
 static bool read_exit_codes(struct json_reader *r, struct description *d)
 {
     uint64_t code = 0;
@@ -107,6 +126,10 @@ static const struct {
      "`recovery_seconds` has to be a whole number from 1 to 600"},
     {"snapshot_writes", read_snapshot_writes, false,
      "`snapshot_writes` has to be a whole number from 1 to 100000"},
+    {"snapshot_received", read_snapshot_received, false,
+     "`snapshot_received` has to be text from a log line"},
+    {"snapshot_taken", read_snapshot_taken, false,
+     "`snapshot_taken` has to be text from a log line"},
     {"exit_codes", read_exit_codes, false, "`exit_codes` has to be a list of numbers below 256"},
     {"changes_voters", read_changes_voters, false, "`changes_voters` has to be true or false"},
 };
@@ -129,7 +152,8 @@ static const char *read_description(struct slice json, struct description *d)
         }
         if (i == COUNT(fields)) {
             return "the only fields are protocol, name, operations, recovery_seconds, "
-                   "snapshot_writes, exit_codes and changes_voters";
+                   "snapshot_writes, snapshot_received, snapshot_taken, exit_codes and "
+                   "changes_voters";
         }
         (void)json_next(&r);
         if (!fields[i].read(&r, d)) {
@@ -190,6 +214,11 @@ uint64_t target_snapshot_writes(const struct target *target)
     return target != NULL && target->driver != NULL ? target->driver->snapshot_writes : 0;
 }
 
+const char *target_snapshot_text(const struct target *target, enum snapshot_origin origin)
+{
+    return target != NULL && target->driver != NULL ? target->driver->snapshot_texts[origin] : NULL;
+}
+
 bool target_names_store(const char *name)
 {
     struct slice kind = slice_of(name, strcspn(name, "="));
@@ -200,7 +229,7 @@ int target_find_store(const char *name, target_describe_fn *describe, struct tar
                       struct buf *why)
 {
     struct mem *mem = why->mem;
-    struct description d = {.driver = mem_zalloc(mem, 1, sizeof(*d.driver))};
+    struct description d = {.mem = mem, .driver = mem_zalloc(mem, 1, sizeof(*d.driver))};
     struct buf title = {.mem = mem};
     if (!slice_starts_with(slice_str(name), PREFIX) || name[strlen(PREFIX)] == '\0') {
         buf_add_str(why,

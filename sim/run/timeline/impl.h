@@ -372,6 +372,8 @@ bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint6
 void protocol_event(struct timeline *t, const struct member *m, enum nemesis_aim event);
 /* To be called before the view of the member contains the event. */
 void protocol_observe(struct timeline *t, const struct member *m, const struct obs_event *e);
+/* To be called with each line that a member logs. */
+void protocol_note_line(struct timeline *t, const struct member *m, const char *line);
 void protocol_note_return(struct timeline *t, const struct member *m);
 /* To be called when a fault of links has ended, before the views of the members show that. */
 void protocol_note_healing(struct timeline *t);

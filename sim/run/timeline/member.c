@@ -322,6 +322,7 @@ static void on_logged(struct cluster *cluster, struct member *m, struct slice te
         buf_add(line, piece.ptr, MIN(piece.len, LOG_LINE_MAX - line->len));
         if (piece.len < left) {
             printed_note_member(t, m, buf_cstr(line));
+            protocol_note_line(t, m, buf_cstr(line));
             failpoints_note_line(t, m, buf_cstr(line));
             buf_clear(line);
         }

@@ -1,9 +1,10 @@
 /* The events of Raft at which faults are aimed, and for which steps wait. The built-in server
  * reports most of them. For etcd they are read from the messages that a member sends and receives.
- * They only time faults and count situations, so no verdict depends on a right guess. */
+ * The snapshots of a store are read from its log. No checker of the cluster depends on them. */
 #include "base/macros.h"
 #include "impl.h"
 #include "rafthttp/message.h"
+#include "target/snapshot_writes.h"
 
 void protocol_event(struct timeline *t, const struct member *m, enum nemesis_aim event)
 {
@@ -21,6 +22,16 @@ static void note_snapshot(struct timeline *t, const struct member *m, enum snaps
     t->changed = t->changed || t->watched > 0;
     if (origin == SNAPSHOT_RECEIVED) {
         situation_reached(t, SITUATION_SNAPSHOT);
+    }
+}
+
+void protocol_note_line(struct timeline *t, const struct member *m, const char *line)
+{
+    for (enum snapshot_origin origin = 0; origin < SNAPSHOT_ORIGINS; origin++) {
+        const char *text = target_snapshot_text(t->journal->options.target, origin);
+        if (text != NULL && strstr(line, text) != NULL) {
+            note_snapshot(t, m, origin);
+        }
     }
 }
 

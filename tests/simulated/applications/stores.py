@@ -92,6 +92,14 @@ class Hashicorp(Case):
         for key in "changed", "deleted":
             self.assertIn(f"get {key}", self.quorate(*run, "--env", f"KEEPS={key}", code=1))
 
+    def test_the_scenarios_about_snapshots_do_not_pass_without_one(self):
+        source = self.dir / "store.go"
+        source.write_text(source.read_text().replace("= 50, 30,", "= 50000, 30,"))
+        self.execute(["./build"])
+        for scenario in (["store-sweep-catch-up", "--case", "crash-1"], ["store-sweep-snapshot", "--case", "crash-1"],
+                         ["stores/situations/change-in-snapshot"], ["stores/situations/interrupted-snapshot"]):
+            self.assertRegex(self.quorate("run", *scenario, *ON, code=6), r"never seen: (took-)?snapshot\(n3\)")
+
     def test_it_shows_its_reported_bugs(self):
         self.assertIn("settle/no-progress", self.quorate("run", "unstored-change.yaml", *ON, code=3))
         said = self.quorate("campaign", "endless-transfer.yaml", *ON, "--seeds", "1..10", "--max-failures", "1",

@@ -458,6 +458,20 @@ class Stores(Case):
         pathlib.Path("driver").write_text(DRIVER.replace('"snapshot_writes": 7', '"snapshot_writes": 0'))
         self.assertIn("`snapshot_writes` has to be", self.quorate("run", file, STORE, code=INVALID))
 
+    def test_only_the_stated_line_of_the_log_shows_a_snapshot(self):
+        def run(event, value, code):
+            file = self.scenario(f"timeline: [{{ctl: put a {value}}}]\nreaches: ['{event}(n1)']", 1)
+            return self.quorate("run", file, STORE, code=code)
+
+        self.assertIn("not visible", run("snapshot", "got", UNDECIDED))
+        logging = DRIVER.replace('os.rename("new", file)', 'os.rename("new", file); print(request["value"], "snapshot", flush=True)')
+        pathlib.Path("driver").write_text(logging.replace('7}', '7, "snapshot_received": "got snap", "snapshot_taken": "took snap"}'))
+        for event, shown, other in ("snapshot", "got", "took"), ("took-snapshot", "took", "got"):
+            run(event, shown, 0)
+            self.assertIn("never seen", run(event, other, UNDECIDED))
+        pathlib.Path("driver").write_text(logging.replace('7}', '7, "snapshot_taken": ""}'))
+        self.assertIn("`snapshot_taken` has to be", run("snapshot", "got", INVALID))
+
     def offer_delete(self):
         pathlib.Path("driver").write_text(DRIVER.replace('["put", "get"]', '["put", "get", "delete", "status"]'))
 

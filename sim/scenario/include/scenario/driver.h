@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/slice.h"
 #include "base/types.h"
+#include "scenario/predicate.h"
 
 #define DRIVER_PROTOCOL     1
 #define DRIVER_EXIT_CODES   256
@@ -41,6 +42,8 @@ struct driver {
     bool offers[DRIVER_OPS];
     int64_t recovery_ns;
     uint64_t snapshot_writes; /* a member that has missed so many writes needs a snapshot */
+    /* Text in the line that a member logs for such a snapshot; NULL: none is stated. */
+    const char *snapshot_texts[SNAPSHOT_ORIGINS];
     bool is_normal_exit[DRIVER_EXIT_CODES];
     bool changes_voters; /* the store promotes and demotes members by itself */
 };

@@ -472,6 +472,15 @@ class Stores(Case):
         pathlib.Path("driver").write_text(logging.replace('7}', '7, "snapshot_taken": ""}'))
         self.assertIn("`snapshot_taken` has to be", run("snapshot", "got", INVALID))
 
+    def test_only_a_swarm_without_a_nemesis_may_lack_the_faults_that_a_store_lacks(self):
+        pathlib.Path("driver").write_text(DRIVER.replace('os.rename("new", file)', 'os.sync(); os.rename("new", file); os.sync()'))
+        said = self.quorate("run", self.scenario("swarm: consensus\nuntil: 10ms", 1), STORE)
+        self.assertRegex(said, "not drawn .*wiped disks")
+        asked = "probe: {put: 100ms}\nuntil: 300ms\nnemesis: {disk: {mean-every: 50ms, kinds: [slow, full]}}"
+        for swarm, platform in ("", STORE), ("swarm: {calm: 1}\n", "--on=sim:etcd"):
+            said = self.quorate("run", self.scenario(swarm + asked, 1), platform, code=UNDECIDED)
+            self.assertRegex(said, "left out +full disks")
+
     def offer_delete(self):
         pathlib.Path("driver").write_text(DRIVER.replace('["put", "get"]', '["put", "get", "delete", "status"]'))
 

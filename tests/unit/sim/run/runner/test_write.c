@@ -201,6 +201,19 @@ static void test_a_fault_that_was_aimed_at_an_election_waits_for_it(void **state
     assert_true(aimed > 0);
 }
 
+static void test_a_fault_that_was_aimed_at_an_own_snapshot_keeps_its_time(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f,
+         HEAD "members: 1\nflags: {snapshot-count: 5}\nprobe: {put: 100ms}\n"
+              "nemesis: {pause: {mean-every: 1s, for: 10ms, aim: snapshot}}\n",
+         1);
+    assert_non_null(strstr(buf_cstr(&f.text), "pause: "));
+    assert_null(strstr(buf_cstr(&f.text), "when: "));
+    teardown(&f);
+}
+
 static void test_a_step_waits_for_its_event(void **state)
 {
     struct fixture f;
@@ -253,6 +266,7 @@ int main(void)
         cmocka_unit_test(test_written_steps_and_expectations_are_kept),
         cmocka_unit_test(test_removing_a_fault_changes_no_other),
         cmocka_unit_test(test_a_fault_that_was_aimed_at_an_election_waits_for_it),
+        cmocka_unit_test(test_a_fault_that_was_aimed_at_an_own_snapshot_keeps_its_time),
         cmocka_unit_test(test_a_step_waits_for_its_event),
         cmocka_unit_test(test_a_step_that_makes_no_sense_is_skipped),
     };

@@ -66,7 +66,8 @@ bool acceptance_is_repeated(const struct journal *journal, const struct failure 
 
 enum expectations journal_expectations(const struct journal *journal)
 {
-    bool is_open = !journal_goes_on(journal) || journal->timeline_incomplete;
+    bool is_open = !journal_goes_on(journal) || journal->timeline_incomplete ||
+                   journal->tally.exemptions[EXEMPTION_FAILED_MEMBER] > 0;
     ARRAY_EACH (f, journal->failures) {
         if (rule_is_expectation(f->row) && f->verdict != VERDICT_UNDECIDED) {
             return EXPECTATIONS_FAILED;

@@ -541,6 +541,7 @@ void run_go(struct run *run)
     real_check(run);
     count_soundness(run);
     misses_add_gaps(run);
+    failed_members_exempt_steps(run);
     journal_conclude(run->journal);
     run->journal->platform.wall_ns = clock_ns(CLOCK_MONOTONIC) - run->started_wall_ns;
     run->journal->platform.cpu_ns = cpu_ns(run) - run->started_cpu_ns;

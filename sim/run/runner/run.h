@@ -116,6 +116,9 @@ void unmodified_check(struct run *run);
 /* To be called after lacks_check. */
 void omissions_check(struct run *run);
 
+/* failed_members.c: to be called after all checkers. */
+void failed_members_exempt_steps(struct run *run);
+
 /* misses.c: adds a gap for each miss. In a whole recording one fault with an effect is enough. */
 void misses_add_gaps(struct run *run);
 

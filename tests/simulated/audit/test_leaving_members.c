@@ -110,12 +110,54 @@ static void test_a_database_may_keep_a_former_member_only_after_a_recovery(void 
     BEYOND(EXEMPTION_FORMER_MEMBER);
 }
 
+/* n1 exits with an error at its restart, which is accepted, and the steps follow. */
+static void lose_member(const char *steps, const char *fingerprint)
+{
+    struct fixture f;
+    struct run_options options = run_options_default(1);
+    char text[512];
+    fmt(text, sizeof(text),
+        HEAD "members: [n1, n2, n3]\nleader: n2\nboot: quick\nsettle: none\nuntil: 2s\n"
+             "timeline: [{at: 0s, crash: n1}, "
+             "{start: {member: n1, flags: {auth-token: none}}}, {at: 500ms, %s}]\n",
+        steps);
+    setup(&f, text, false);
+    options.target = find_target(&f, "sim:etcd");
+    options.known = slice_str("node/exit");
+    run_free(f.run);
+    f.run = run_new(f.s, &options);
+    go(&f);
+    const char *got = run_summary(f.run).fingerprint;
+    if (*fingerprint == '\0') {
+        assert_string_equal(got, "");
+        assert_int_equal(run_summary(f.run).expectations, EXPECTATIONS_UNCHECKED);
+    } else {
+        assert_true(slice_starts_with(slice_str(got), fingerprint));
+        assert_int_equal(run_summary(f.run).expectations, EXPECTATIONS_FAILED);
+    }
+    teardown(&f);
+}
+
+static void test_a_step_may_fail_only_for_lack_of_a_member_that_has_failed(void **state)
+{
+    (void)state;
+#define PUT(via) "ctl: put a 1 --command-timeout=200ms --dial-timeout=200ms, expect: ok, via: " via
+    lose_member(PUT("n1"), "");
+    EXEMPTED(EXEMPTION_FAILED_MEMBER);
+    lose_member("crash: n3}, {" PUT("n2"), "");
+    lose_member("crash: n3}, {" PUT("n3"), "step/ctl");
+    lose_member("ctl: get a, via: n2, expect: {contains: b}", "step/ctl");
+    BEYOND(EXEMPTION_FAILED_MEMBER);
+    lose_member("partition: {isolate: n3}}, {" PUT("n3"), "step/ctl");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_panic_at_the_status_fails_the_run_unless_only_quorate_has_asked),
         cmocka_unit_test(test_a_member_that_is_told_to_stop_may_report_an_error_but_not_crash),
         cmocka_unit_test(test_a_database_may_keep_a_former_member_only_after_a_recovery),
+        cmocka_unit_test(test_a_step_may_fail_only_for_lack_of_a_member_that_has_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

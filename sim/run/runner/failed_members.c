@@ -1,0 +1,122 @@
+/* Exempts the steps whose commands could not be served for lack of a member, if the exit of that
+ * member is itself a failure of the run. Whoever accepts that exit need not accept each step. */
+#include "base/each.h"
+#include "base/text.h"
+#include "journal/endpoints.h"
+#include "journal/rule_results.h"
+#include "run.h"
+
+/* True if the member has served clients at some moment between the times. */
+static bool has_served(const struct journal *journal, uint64_t member, int64_t from_ns,
+                       int64_t to_ns)
+{
+    ARRAY_EACH (sample, journal->oracle.samples) {
+        if (sample->time_ns > from_ns && sample->time_ns <= to_ns &&
+            (sample->running & sample->published & member) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the members whose exit has failed the run by this time, and have not served since. */
+static uint64_t lost_at(const struct journal *journal, int64_t time_ns)
+{
+    uint64_t lost = 0;
+    ARRAY_EACH (f, journal->failures) {
+        if (f->row == rule_at(RULE_NODE_EXIT) && f->time_ns <= time_ns &&
+            !has_served(journal, f->members, f->time_ns, time_ns)) {
+            lost |= f->members;
+        }
+    }
+    return lost;
+}
+
+static bool is_quorum(const struct journal *journal, const struct oracle_sample *sample,
+                      uint64_t members)
+{
+    size_t votes = 0;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        votes += (members & bit(m)) != 0 && config_votes(&sample->newest, sample->ids[m]);
+    }
+    return votes >= oracle_quorum(sample->newest.voter_count);
+}
+
+/* True if at this time the command had no endpoint or no quorum, but would with the lost members.
+ */
+static bool lacks_lost_member(const struct journal *journal, const struct op *op,
+                              uint64_t endpoints, int64_t time_ns)
+{
+    const struct oracle_sample *sample = journal_sample_at(journal, time_ns);
+    const uint64_t lost = lost_at(journal, time_ns);
+    if (sample == NULL) {
+        return false;
+    }
+    if ((endpoints & sample->running & sample->published) == 0) {
+        return (endpoints & lost) != 0;
+    }
+    return op->service != SERVICE_SERIALIZABLE &&
+           !is_quorum(journal, sample, sample->running & ~lost) &&
+           is_quorum(journal, sample, sample->running | lost);
+}
+
+/* Returns the record of the step whose command has failed without a member's response, or NULL. */
+static const struct step_record *unserved_step(const struct journal *journal,
+                                               const struct failure *f)
+{
+    if (f->row != rule_at(RULE_STEP) || f->command_error == NULL || f->origin.culprit != NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (f->command == &journal->s->steps[i].action.ctl) {
+            return &journal->steps[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns no members if the command has made no call. */
+static uint64_t endpoints_of(const struct journal *journal, const struct step_record *st)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->route->client == st->client) {
+            return endpoints_of_call(journal, call).members;
+        }
+    }
+    return 0;
+}
+
+static bool is_consequence(const struct journal *journal, const struct failure *f)
+{
+    const struct step_record *st = unserved_step(journal, f);
+    if (st == NULL) {
+        return false;
+    }
+    const struct op *op = &journal->ops.items[st->op];
+    const uint64_t endpoints = endpoints_of(journal, st);
+    /* The first failure of a step that recurs also stands for the later ones. */
+    ARRAY_EACH (sample, journal->oracle.samples) {
+        if (st->firings > 1 && sample->time_ns > f->time_ns &&
+            !lacks_lost_member(journal, op, endpoints, sample->time_ns)) {
+            return false;
+        }
+    }
+    return lacks_lost_member(journal, op, endpoints, f->time_ns);
+}
+
+void failed_members_exempt_steps(struct run *run)
+{
+    struct journal *journal = run->journal;
+    for (size_t i = 0; i < journal->failures.count;) {
+        const struct failure *f = &journal->failures.items[i];
+        if (!is_consequence(journal, f)) {
+            i++;
+            continue;
+        }
+        const char *text = text_printf(journal->mem, "%.*s, which is exempt because %s",
+                                       (int)strcspn(f->what, "\n"), f->what,
+                                       exemption_at(EXEMPTION_FAILED_MEMBER)->reason);
+        rule_exempted_as(journal, RULE_STEP, EXEMPTION_FAILED_MEMBER, text, 1);
+        run_drop_failure(run, i);
+    }
+}

@@ -156,7 +156,7 @@ class Known(Case):
     def test_the_bugs_of_restarts_joins_and_transfers_are_named_in_exactly_the_affected_versions(self):
         self.assert_shown_if_affected("old-database-returns,older-snapshot-saved-last,rejected-update-applied,"
                                       "join-asks-stale-member,transfers-delay-step-down,skipped-ticks-depose-leader,"
-                                      "removed-leader-reads-alone")
+                                      "removed-leader-reads-alone,wal-repair-hides-disk-error")
 
     def assert_shown_if_affected(self, names):
         output = subprocess.check_output([QUORATE, "bugs", ETCD, "--only", names, "--json", "--jobs=1"])

@@ -97,6 +97,25 @@ static struct bug_match failed_read(const struct bug *bug, struct journal *journ
                 : NO_MATCH;
 }
 
+/* The repair logs most of its errors as a warning, but not that it cannot open the file. The second
+ * text is that of the default log of 3.4. */
+static struct bug_match failed_repair(const struct bug *bug, struct journal *journal,
+                                      const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    const int64_t time_ns = s->failure->time_ns;
+    const bool is_in_repair = mentions(words, "failed to repair WAL") ||
+                              mentions(words, "WAL error (unexpected EOF) cannot be repaired");
+    const bool is_disk_error = incident_during(journal->incidents, INCIDENT_IO_ERROR, m->index,
+                                               s->process->from_ns, time_ns) != NULL ||
+                               has_served(journal, m->index, time_ns + POLL_LAG_NS, INT64_MAX);
+    return is_in_repair && (m->disk_has_failed || m->disk_was_full) && is_disk_error
+               ? match_exit(bug, journal, s,
+                            "reported its torn WAL, and not the disk error that stopped the repair")
+               : NO_MATCH;
+}
+
 static struct bug_match failed_defragmentation(const struct bug *bug, struct journal *journal,
                                                const struct symptom *s)
 {
@@ -355,6 +374,13 @@ static const struct bug rows[] = {
              "database\" although the file is intact",
      .evidence = "the process has had an I/O error, and the member serves after a later start",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_read, .rank = 3})},
+    {.name = "wal-repair-hides-disk-error",
+     .what = "if the disk is full or fails during the repair of a torn WAL, the member exits with "
+             "\"unexpected EOF\" although a later start can repair the file",
+     .scenario = "etcd-wal-repair-hides-disk-error",
+     .evidence = "the repair has failed in a process with a disk error, which has logged that "
+                 "error, or the member serves after a later start",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_repair})},
     {.name = "failed-defragmentation-panics",
      .pull = 18842,
      .fixed = {"3.4.35", "3.5.17"},

@@ -399,6 +399,32 @@ KNOWN(read_error_is_called_an_invalid_database, "read-error-called-invalid-datab
     }
 }
 
+#define REPAIR_FAILS "failed to repair WAL (error: unexpected EOF)"
+
+KNOWN(repair_logs_a_full_disk_only_as_a_warning, "wal-repair-hides-disk-error", "3.5.30")
+{
+    journal->members[0].disk_was_full = true;
+    logs(0, wrong ? "failed to repair" : "failed to copy",
+         wrong ? ",\"error\":\"wal: max entry size limit exceeded\""
+               : ",\"error\":\"no space left on device\"");
+    exits(REPAIR_FAILS);
+}
+
+KNOWN(repair_without_a_logged_error_has_to_succeed_later, "wal-repair-hides-disk-error", "3.5.30")
+{
+    journal->members[0].disk_has_failed = true;
+    exits(REPAIR_FAILS);
+    *PUSH(journal, journal->polls) =
+        (struct applied_poll){.time_ns = now + S(1), .member = wrong ? 1 : 0};
+}
+
+KNOWN(repair_that_fails_on_a_sound_disk_is_new, "wal-repair-hides-disk-error", "3.4.23")
+{
+    journal->members[0].disk_was_full = !wrong;
+    exits("WAL error (unexpected EOF) cannot be repaired");
+    *PUSH(journal, journal->polls) = (struct applied_poll){.time_ns = now + S(1), .member = 0};
+}
+
 KNOWN(new_database_is_torn, "new-database-torn", "3.5.30")
 {
     if (wrong) {
@@ -496,6 +522,9 @@ int main(void)
         cmocka_unit_test(test_a_running_member_keeps_a_copy_only_after_a_failed_defragmentation),
         cmocka_unit_test(test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7),
         cmocka_unit_test(test_read_error_is_called_an_invalid_database),
+        cmocka_unit_test(test_repair_logs_a_full_disk_only_as_a_warning),
+        cmocka_unit_test(test_repair_without_a_logged_error_has_to_succeed_later),
+        cmocka_unit_test(test_repair_that_fails_on_a_sound_disk_is_new),
         cmocka_unit_test(test_new_database_is_torn),
         cmocka_unit_test(test_cached_database_is_torn_in_its_first_write),
         cmocka_unit_test(test_cached_database_is_torn_after_an_early_crash),

@@ -26,6 +26,33 @@ const struct call *etcdctl_next_call(const struct etcdctl_command *c, const stru
     return previous;
 }
 
+const struct call *etcdctl_first_request(const struct etcdctl_command *c)
+{
+    const struct call *call = etcdctl_next_call(c, NULL);
+    while (call != NULL && call->method != c->method) {
+        call = etcdctl_next_call(c, call);
+    }
+    return call;
+}
+
+bool etcdctl_has_wrong_request(const struct etcdctl_command *c, struct mem *mem)
+{
+    const struct call *call = etcdctl_first_request(c);
+    if (call == NULL || c->request.ptr == NULL) {
+        return false;
+    }
+    ProtobufCMessage *sent = call_request(call, mem);
+    if (sent == NULL) {
+        return true;
+    }
+    struct buf bytes = {.mem = mem};
+    pb_pack(sent, &bytes);
+    const bool differs = !slice_eq(buf_slice(&bytes), c->request);
+    buf_fini(&bytes);
+    pb_free(mem, sent);
+    return differs;
+}
+
 /* `value` is NULL for a deletion. */
 static void add_change(const char *prefix, ProtobufCBinaryData key,
                        const ProtobufCBinaryData *value, struct buf *out)

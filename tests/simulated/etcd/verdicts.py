@@ -178,6 +178,15 @@ class Known(Case):
                              "at: 800ms, partition: {isolate: n2}")
         self.assertEqual(bugs(self.run_json(file, ETCD)), {"join-waits-for-version"})
 
+    def test_an_interactive_watch_that_has_misread_its_line_is_no_hang(self):
+        """It rejects the line or watches another key, and then waits for further input."""
+        pathlib.Path("watches.yaml").write_text(
+            "version: 2\nscenario: watches\nmembers: 1\nuntil: 1s\napps:\n"
+            "  watcher: {tool: etcdctl, instances: 12, commands: watch}\n  writer: {tool: etcdctl, commands: put}\n")
+        for seed in 1, 2, 28:
+            run = self.run_json("watches.yaml", ETCD, f"--seed={seed}")
+            self.assertLessEqual(bugs(run), {"etcdctl-cuts-single-quotes"}, seed)
+
     def test_the_audit_uses_no_token_after_it_has_disabled_authentication(self):
         file = self.scenario("members: 1\naudit: full", "at: 0s, ctl: 'user add root:pw'", "ctl: user grant-role root root",
                              "after: 300ms, ctl: auth enable, expect: ok")

@@ -5,6 +5,8 @@
 #include "journal/call.h"
 
 #define ETCDCTL_TIMEOUT_S 2 /* --dial-timeout and --command-timeout */
+/* `watch --interactive` prints this for a line that it rejects, and waits for the next one. */
+#define ETCDCTL_INVALID_LINE "Invalid command"
 
 /* The place of the failure if a gRPC proxy spins right after a compaction has ended its watch of
  * the resolver prefix. */
@@ -71,6 +73,10 @@ struct etcdctl_command {
 const struct call *etcdctl_next_any(const struct etcdctl_command *c, const struct call *previous);
 /* Likewise, but without the calls of Authenticate. */
 const struct call *etcdctl_next_call(const struct etcdctl_command *c, const struct call *previous);
+/* Returns the first call of the command's method; NULL: there is none. */
+const struct call *etcdctl_first_request(const struct etcdctl_command *c);
+/* True if that call has another request than the command line and input describe. */
+bool etcdctl_has_wrong_request(const struct etcdctl_command *c, struct mem *mem);
 
 /* These append a line for each change that a mirror has received, or has tried to write. The lines
  * have keys without the prefix of that side. */

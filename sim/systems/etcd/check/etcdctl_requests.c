@@ -38,19 +38,16 @@ static bool was_rejected(const struct etcdctl_command *c)
 {
     struct slice messages = buf_slice(&c->messages);
     bool is_about_usage = c->code == BAD_INPUT || c->code == BAD_FEATURE ||
-                          c->code == BAD_ARGUMENTS || text_find(messages, "Usage:") >= 0 ||
-                          text_find(messages, "Invalid command") >= 0;
-    return is_about_usage && c->kind != COMMAND_MISUSE && !c->signaled &&
-           etcdctl_next_call(c, NULL) == NULL;
+                          c->code == BAD_ARGUMENTS || text_find(messages, "Usage:") >= 0;
+    bool is_rejected =
+        (is_about_usage && !c->signaled) || text_find(messages, ETCDCTL_INVALID_LINE) >= 0;
+    return is_rejected && c->kind != COMMAND_MISUSE && etcdctl_next_call(c, NULL) == NULL;
 }
 
 bool check_etcdctl_request(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
-    const struct call *call = etcdctl_next_call(c, NULL);
-    while (call != NULL && call->method != c->method) {
-        call = etcdctl_next_call(c, call);
-    }
+    const struct call *call = etcdctl_first_request(c);
     if (was_rejected(c)) {
         reject_request(j, NULL, "has rejected a valid command");
         return false;
@@ -58,19 +55,15 @@ bool check_etcdctl_request(struct etcdctl_check *j)
     if (call == NULL || c->request.ptr == NULL) {
         return true;
     }
+    if (!etcdctl_has_wrong_request(c, j->mem)) {
+        rule_held(j->journal, RULE_ETCDCTL_OUTPUT);
+        return true;
+    }
     const ProtobufCMessage *sent = call_request(call, j->mem);
     ProtobufCMessage *meant = NULL;
     int err = pb_unpack(j->mem, call_methods[c->method]->request, c->request, &pb_limits_response,
                         &meant);
     ASSERT(err == 0);
-    struct buf sent_bytes = {.mem = j->mem};
-    if (sent != NULL) {
-        pb_pack(sent, &sent_bytes);
-    }
-    if (sent != NULL && slice_eq(buf_slice(&sent_bytes), c->request)) {
-        rule_held(j->journal, RULE_ETCDCTL_OUTPUT);
-        return true;
-    }
     const char *mistake =
         text_printf(j->journal->mem, "has sent a different request\nexpected: %s\nsent: %s",
                     fields_of(j, meant), fields_of(j, sent));

@@ -243,9 +243,11 @@ static bool has_done_its_work(struct etcdctl *e)
 {
     const struct etcdctl_command *c = e->command;
     if (c->kind == COMMAND_WATCH) {
-        /* An interactive one waits for the next line. */
-        bool is_over =
-            c->is_interactive && text_find(buf_slice(&c->messages), "watch was canceled") >= 0;
+        /* An interactive one waits for the next line, also if it has misread the last. */
+        const struct slice messages = buf_slice(&c->messages);
+        bool is_over = c->is_interactive && (text_find(messages, "watch was canceled") >= 0 ||
+                                             text_find(messages, ETCDCTL_INVALID_LINE) >= 0 ||
+                                             etcdctl_has_wrong_request(c, timeline_of(e)->mem));
         return is_over || has_caught_up(e);
     }
     if (c->kind == COMMAND_MIRROR) {
@@ -277,7 +279,7 @@ static void on_look(struct engine_event *event)
 static bool is_message(const struct etcdctl_command *c, const char *line)
 {
     static const char *const starts[] = {"{\"level\":", "Error: ", "watch was canceled",
-                                         "In etcd v3.6, the operation"};
+                                         ETCDCTL_INVALID_LINE, "In etcd v3.6, the operation"};
     for (size_t i = 0; i < COUNT(starts); i++) {
         if (slice_starts_with(slice_str(line), starts[i])) {
             return true;

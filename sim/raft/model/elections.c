@@ -108,8 +108,9 @@ void elections_sent_response(struct raft_process *p, const struct etcd_message *
            "HandleRequestVoteRequest)",
            etcd_message_name(m), peer_name(p, m->to), U(m->term));
     if (!m->rejected) {
-        if (!is_pre_vote(m)) {
-            DEMAND(p, RULE_DURABLE_TRUE, has_durable_vote(p, m->term, m->to),
+        const bool is_saved = has_durable_vote(p, m->term, m->to);
+        if (!is_pre_vote(m) && !(is_saved && storage_exempts(p, 0, m->term, m->to))) {
+            DEMAND(p, RULE_DURABLE_TRUE, is_saved,
                    "sends MsgVoteResp to %s with its vote for %s in term %llu, but its durable WAL "
                    "has term %llu and a vote for %s (Raft dissertation, section 3.8)",
                    peer_name(p, m->to), peer_name(p, m->to), U(m->term), U(p->state.term),

@@ -53,7 +53,8 @@ static void check_acknowledgement(struct raft_process *p, struct term_view *t,
            "ends there (etcdraft.tla, AcceptAppendEntriesRequest)",
            U(m->index), peer_name(p, m->to), U(m->term));
     /* A later leader may have replaced the entries before they were saved. */
-    if (p->state.term == m->term) {
+    if (p->state.term == m->term &&
+        (m->index > p->log.last || !storage_exempts(p, m->index, m->term, 0))) {
         DEMAND(p, RULE_DURABLE_TRUE, m->index <= p->log.last,
                "sends MsgAppResp for entry %llu to %s in term %llu, but its durable log ends at "
                "entry %llu (Raft dissertation, section 3.8)",

@@ -155,6 +155,13 @@ struct raft_process {
     bool has_overwritten_tail; /* see RAFT_OVERWRITTEN_TAIL */
     struct hard_state boot_state;
     index_t boot_last;
+    /* The end of the WAL that the process has found only in the page cache. */
+    struct cached_tail {
+        const char *path;        /* NULL: there is none */
+        uint64_t last_byte;      /* its offset in that segment */
+        index_t first_entry;     /* the lowest one; UINT64_MAX: it has none */
+        struct hard_state state; /* the one before it */
+    } cached;
 
     /* For raft_process_snapshot. */
     struct wal_reader snapshot_reader;
@@ -219,6 +226,9 @@ const char *members_words(const struct raft_process *p, const struct config *con
 /* storage.c */
 void storage_boot(struct raft_process *p);
 void storage_synced(struct raft_process *p);
+/* If a response relies on an entry, a term or a vote that the process has found at its start and
+ * that is still not durable, counts that exemption and returns true. 0 stands for none of these. */
+bool storage_exempts(struct raft_process *p, index_t entry, term_t term, member_id_t vote);
 
 /* commits.c */
 void commits_read(struct raft_process *p, const struct etcd_message *m);

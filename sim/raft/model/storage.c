@@ -288,13 +288,44 @@ static void saved_record(struct raft_process *p, const struct wal_record *record
     }
 }
 
+static void read_cached_tail(struct raft_process *p)
+{
+    struct wal_record record;
+    struct cached_tail *tail = &p->cached;
+    *tail = (struct cached_tail){.first_entry = UINT64_MAX, .state = p->state};
+    while (wal_reader_next(&p->wal, false, &record)) {
+        if (tail->path == NULL || strcmp(tail->path, buf_cstr(&p->wal.path)) != 0) {
+            tail->path = text_copy(p->mem, buf_cstr(&p->wal.path));
+        }
+        tail->last_byte = p->wal.offset - 1;
+        if (record.type == WAL_ENTRY) {
+            tail->first_entry = MIN(tail->first_entry, record.fields.numbers[ETCD_ENTRY_INDEX]);
+        }
+        saved_record(p, &record);
+    }
+}
+
+bool storage_exempts(struct raft_process *p, index_t entry, term_t term, member_id_t vote)
+{
+    const struct cached_tail *tail = &p->cached;
+    const bool needs_state = term > tail->state.term ||
+                             (term == tail->state.term && vote != 0 && vote != tail->state.vote);
+    if (tail->path == NULL || (entry < tail->first_entry && !needs_state) || p->is_doubtful ||
+        p->start.host->survives(p->start.data, tail->path, tail->last_byte, 1)) {
+        return false;
+    }
+    p->start.host->exempted(p->start.data, RULE_DURABLE_TRUE, EXEMPTION_FOUND_UNSYNCED);
+    return true;
+}
+
 void storage_boot(struct raft_process *p)
 {
     struct wal_record record;
     log_reset(&p->log, (struct entry_id){0, 0});
-    while (wal_reader_next(&p->wal, false, &record)) {
+    while (wal_reader_next(&p->wal, true, &record)) {
         saved_record(p, &record);
     }
+    read_cached_tail(p);
     p->incoming = (struct entry_id){0, 0}; /* etcd ignores a snapshot beyond the commit index */
     if (p->snapshot.index != 0 &&
         (!p->start.restarts_from_database || !log_knows_configs(&p->log, p->snapshot.index))) {
@@ -380,6 +411,7 @@ void storage_synced(struct raft_process *p)
     /* The process cannot know that a doubtful disk has not kept what it wrote. */
     while (p->phase == PROCESS_FOLLOWED && wal_reader_next(&p->wal, !p->is_doubtful, &record)) {
         const struct hard_state before = p->state;
+        p->cached.path = NULL; /* a later record is durable */
         saved_record(p, &record);
         is_batch |= record.type == WAL_ENTRY || p->state.term != before.term;
     }

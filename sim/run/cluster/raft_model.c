@@ -79,6 +79,12 @@ static void count_case(void *data, enum rule_name rule, bool held)
     invariants_count(place_of(data), rule, held);
 }
 
+static void exempted(void *data, enum rule_name rule, enum exemption_name exemption)
+{
+    const struct member *m = data;
+    rule_exempted(m->cluster->journal, rule, exemption);
+}
+
 static void note_unchecked(void *data)
 {
     const struct member *m = data;
@@ -144,9 +150,9 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     }
 }
 
-static const struct raft_host host = {list_files,    read_file,      survives,       is_synced,
-                                      state_of_disk, is_held,        has_disk_fault, name_of,
-                                      count_case,    note_unchecked, violated};
+static const struct raft_host host = {list_files,    read_file, survives,       is_synced,
+                                      state_of_disk, is_held,   has_disk_fault, name_of,
+                                      count_case,    exempted,  note_unchecked, violated};
 
 const struct raft_host *member_raft_host(void)
 {

@@ -20,11 +20,11 @@ static bool is_store(const struct timeline *t)
 static bool is_passing_error(const struct timeline *t, struct slice error)
 {
     static const int errors[] = {
-        ERR_ETCD_UNHEALTHY,       ERR_ETCD_NOT_ENOUGH_STARTED, ERR_ETCD_LEARNER_NOT_READY,
-        ERR_ETCD_LEARNER_RPC,     ERR_ETCD_NOT_LEADER,         ERR_ETCD_BAD_TRANSFEREE,
-        ERR_ETCD_NOT_CAPABLE,     ERR_ETCD_TOO_MANY,           ERR_ETCD_NO_SPACE,
-        ERR_ETCD_CORRUPT,         ERR_ETCD_LEASE_NOT_FOUND,    ERR_ETCD_AUTH_TOKEN,
-        ERR_ETCD_COMPACTED,       ERR_ETCD_FUTURE_REV};
+        ERR_ETCD_UNHEALTHY,   ERR_ETCD_NOT_ENOUGH_STARTED, ERR_ETCD_LEARNER_NOT_READY,
+        ERR_ETCD_LEARNER_RPC, ERR_ETCD_NOT_LEADER,         ERR_ETCD_BAD_TRANSFEREE,
+        ERR_ETCD_NOT_CAPABLE, ERR_ETCD_TOO_MANY,           ERR_ETCD_NO_SPACE,
+        ERR_ETCD_CORRUPT,     ERR_ETCD_LEASE_NOT_FOUND,    ERR_ETCD_AUTH_TOKEN,
+        ERR_ETCD_COMPACTED,   ERR_ETCD_FUTURE_REV};
     for (size_t i = 0; i < COUNT(errors); i++) {
         if (text_find(error, err_text(errors[i])) >= 0) {
             return true;
@@ -38,7 +38,8 @@ static bool is_passing_error(const struct timeline *t, struct slice error)
 static bool has_unplanned_fault(const struct timeline *t)
 {
     ARRAY_EACH (fault, t->journal->faults) {
-        if (fault_harms(fault) && (is_store(t) || fault->step == 0 || t->s->steps[fault->step - 1].drawn)) {
+        if (fault_harms(fault) &&
+            (is_store(t) || fault->step == 0 || t->s->steps[fault->step - 1].drawn)) {
             return true;
         }
     }
@@ -86,13 +87,15 @@ static bool repeats_open_attempt(struct timeline *t, const struct call *call)
 }
 
 /* True for a deletion that is `optional`, on a store whose driver has none. */
-static bool is_lacking_call(const struct timeline *t, const struct ctl_action *ctl, const struct call *call)
+static bool is_lacking_call(const struct timeline *t, const struct ctl_action *ctl,
+                            const struct call *call)
 {
     bool is_optional = false;
     for (size_t i = 0; i < ctl->call_count; i++) {
         is_optional |= ctl->calls[i].is_optional;
     }
-    return is_optional && call->method == METHOD_DELETE_RANGE && !journal_can(t->journal, CAN_DELETE);
+    return is_optional && call->method == METHOD_DELETE_RANGE &&
+           !journal_can(t->journal, CAN_DELETE);
 }
 
 /* Returns the error of the first call of a list that was refused for no random cause, or NULL. */
@@ -123,8 +126,10 @@ static const char *refusal_of(struct timeline *t, const struct step_state *st, c
         return refusal_in_list(t, st);
     }
     const struct call *last = command_calls(st->client).last;
-    const bool is_refused = last == NULL ? load_outcome_of(slice_str(error)) == LOAD_REFUSED
-        : t->journal->ops.items[st->record->op].outcome == LOAD_REFUSED && !repeats_open_attempt(t, last);
+    const bool is_refused = last == NULL
+                                ? load_outcome_of(slice_str(error)) == LOAD_REFUSED
+                                : t->journal->ops.items[st->record->op].outcome == LOAD_REFUSED &&
+                                      !repeats_open_attempt(t, last);
     return is_refused && !is_explained(t, st, slice_str(error)) ? error : NULL;
 }
 
@@ -147,7 +152,8 @@ static bool has_idle_txn(struct timeline *t, const struct step_state *st)
 
 /* Says why a command without `expect` has had no effect. One that may use every member fails to
  * connect only in an outage, which the summary shows. */
-static void explain_failure(struct timeline *t, const struct step_state *st, const char *error, struct buf *why)
+static void explain_failure(struct timeline *t, const struct step_state *st, const char *error,
+                            struct buf *why)
 {
     const struct op *op = &t->journal->ops.items[st->record->op];
     const struct command_calls calls = command_calls(st->client);
@@ -181,7 +187,8 @@ void command_note_gap(struct timeline *t, const struct step_state *st, const cha
     if (!step->expect.present) {
         explain_failure(t, st, error, &why);
     }
-    if (!checks_output && !step_is_optional(step) && has_idle_txn(t, st) && !has_unplanned_data(t, st)) {
+    if (!checks_output && !step_is_optional(step) && has_idle_txn(t, st) &&
+        !has_unplanned_data(t, st)) {
         buf_add_str(&why, "did nothing, because its comparison was false; if that is intended, "
                           "write `expect: {contains: FAILURE}`");
     }

@@ -67,6 +67,7 @@ struct raft_host {
     const char *(*name)(void *data, member_id_t id);
     /* Counts a case that has held, or that the model could not decide. */
     void (*count)(void *data, enum rule_name rule, bool held);
+    void (*exempted)(void *data, enum rule_name rule, enum exemption_name exemption);
     /* Reports that events of the process are checked by no rule of the model. */
     void (*unchecked)(void *data);
     /* Reports a violation. `text` continues a sentence that begins with the member's name. */

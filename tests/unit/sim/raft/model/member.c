@@ -92,6 +92,11 @@ static void count_case(void *data, enum rule_name rule, bool held)
     count->lacks |= held ? 0 : NEEDS_COMPARABLE;
 }
 
+static void exempted(void *data, enum rule_name rule, enum exemption_name exemption)
+{
+    tally_exempted(&((struct member *)data)->tally, rule, exemption, 1);
+}
+
 static void violated(void *data, enum rule_name rule, const char *text, enum raft_circumstance seen)
 {
     struct member *m = data;
@@ -102,7 +107,7 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
 
 static const struct raft_host host = {list_files, read_file, survives,       is_synced,
                                       disk_state, is_held,   has_disk_fault, name_of,
-                                      count_case, unchecked, violated};
+                                      count_case, exempted,  unchecked,      violated};
 
 /* Files
  * ------------------------------------------------------------------------------------------*/

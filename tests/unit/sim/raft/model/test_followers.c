@@ -120,6 +120,41 @@ static void test_entries_are_durable_before_they_are_acknowledged(void **state)
     expect_violation(m, RULE_DURABLE_TRUE, "in its durable log it has term 2");
 }
 
+static void test_only_unsynced_records_from_before_a_crash_are_exempt(void **state)
+{
+    struct member *m = *state;
+    const struct rule_count *count = &m->tally.rules[RULE_DURABLE_TRUE];
+    save_entry(m, 5, 2);
+    restart(m);
+    READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 4, .log_term = 2);
+    SENDS(m, 2, APPEND_RESULT, 2, .index = 4);
+    assert_int_equal(count->exempted, 0);
+    READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 5, .log_term = 2);
+    SENDS(m, 2, APPEND_RESULT, 2, .index = 5);
+    expect_none(m);
+    evidence_note(&m->tally);
+    EXEMPTED(EXEMPTION_FOUND_UNSYNCED);
+    READS(m, 2, APPEND, 2, .previous = 5, .previous_term = 2, .index = 6, .log_term = 2);
+    save_entry(m, 6, 2);
+    SENDS(m, 2, APPEND_RESULT, 2, .index = 6);
+    expect_violation(m, RULE_DURABLE_TRUE, "MsgAppResp for entry 6");
+    BEYOND(EXEMPTION_FOUND_UNSYNCED);
+}
+
+static void test_a_vote_from_before_a_crash_is_exempt_until_it_is_fsynced(void **state)
+{
+    struct member *m = *state;
+    save_state(m, 3, 3, 4);
+    restart(m);
+    for (int i = 0; i < 2; i++) {
+        READS(m, 3, VOTE, 3, .index = 4, .log_term = 2);
+        SENDS(m, 3, VOTE_RESULT, 3, .rejected = false);
+        assert_int_equal(m->tally.rules[RULE_DURABLE_TRUE].exempted, 1);
+        sync_wal(m);
+    }
+    expect_none(m);
+}
+
 static void test_a_follower_acknowledges_an_append_or_its_commit_index(void **state)
 {
     struct member *m = *state;
@@ -301,6 +336,8 @@ int main(void)
         MEMBER_TEST(test_a_restarted_member_campaigns_with_the_log_of_its_wal),
         MEMBER_TEST(test_a_candidate_asks_the_voters_of_its_committed_configuration),
         MEMBER_TEST(test_entries_are_durable_before_they_are_acknowledged),
+        MEMBER_TEST(test_only_unsynced_records_from_before_a_crash_are_exempt),
+        MEMBER_TEST(test_a_vote_from_before_a_crash_is_exempt_until_it_is_fsynced),
         MEMBER_TEST(test_a_follower_acknowledges_an_append_or_its_commit_index),
         MEMBER_TEST(test_a_follower_rejects_only_an_append_that_does_not_match),
         MEMBER_TEST(test_a_member_without_a_leader_responds_to_a_candidate),

@@ -171,13 +171,6 @@ class Known(Case):
         self.assertIn("n4, n5 have not responded since their starts", said)
         self.assertRegex(said, r"known: +join-waits-for-version")
 
-    def test_a_member_that_waits_for_the_version_of_an_isolated_peer_is_a_known_stall(self):
-        file = self.scenario("members: 3\nleader: n1\nboot: quick\nflags: {strict-reconfig-check: false}\nuntil: 2s",
-                             "at: 0s, ctl: 'member add n4 --peer-urls=${n4.peer}'",
-                             "at: 100ms, pause: n2, for: 1s", "at: 100ms, start: n4",
-                             "at: 800ms, partition: {isolate: n2}")
-        self.assertEqual(bugs(self.run_json(file, ETCD)), {"join-waits-for-version"})
-
     def test_an_interactive_watch_that_has_misread_its_line_is_no_hang(self):
         """It rejects the line or watches another key, and then waits for further input."""
         pathlib.Path("watches.yaml").write_text(

@@ -8,7 +8,6 @@
 #include "base/fmt.h"
 #include "base/text.h"
 #include "evidence.h"
-#include "journal/fault_ends.h"
 #include "journal/past_roles.h"
 #include "journal/stalls.h"
 
@@ -136,42 +135,6 @@ static const struct incident *find_silent_peer(const struct journal *journal,
     return last;
 }
 
-/* Returns the members that run, and have links to and from this one. */
-static uint64_t linked_at(const struct journal *journal, size_t member, int64_t time_ns)
-{
-    const struct oracle_sample *sample = journal_sample_at(journal, time_ns);
-    uint64_t linked = 0;
-    for (size_t m = 0; sample != NULL && m < journal->member_count; m++) {
-        const bool has_link = (sample->open[member] & bit(m)) != 0 &&
-                              (sample->open[m] & bit(member)) != 0 && m != member;
-        linked |= has_link ? bit(m) : 0;
-    }
-    return sample != NULL ? linked & (sample->running | sample->paused) : 0;
-}
-
-/* Returns the name of a peer that a network fault has cut off during the step; NULL: there is none.
- * After an earlier cut the member cannot connect, which has a timeout. Once the link is back, the
- * next retransmission can take as long as the cut has lasted. */
-static const char *find_cut_peer(const struct journal *journal, const struct incident *step,
-                                 int64_t time_ns)
-{
-    ARRAY_EACH (fault, journal->faults) {
-        if ((fault->effects & CUTS_LINKS) == 0 || fault->from_ns <= step->from_ns ||
-            fault->from_ns > time_ns) {
-            continue;
-        }
-        const uint64_t cut = linked_at(journal, step->member, fault->from_ns - 1) &
-                             ~linked_at(journal, step->member, fault->from_ns);
-        const int64_t healed_ns = MIN(fault_end_ns(journal, fault), journal_now(journal));
-        const int64_t silent_ns = 2 * (healed_ns - fault->from_ns);
-        if (cut != 0 && silent_ns >= STALL_NS &&
-            fault->from_ns + silent_ns >= time_ns - all_timeouts_ns(journal, step)) {
-            return name_of_member(journal, (size_t)__builtin_ctzll(cut));
-        }
-    }
-    return NULL;
-}
-
 /* True if the voters that took part in Raft at this time were a quorum, and all of them connected.
  */
 static bool has_quorum(const struct journal *journal, int64_t time_ns)
@@ -252,12 +215,8 @@ static struct wait wait_to_join(struct journal *journal, const struct incident *
     const char *stack = last_stack(journal, it, time_ns);
     const bool is_sampled = stack != NULL;
     /* Without a stack, only a second added member is evidence enough. */
-    const struct incident *silent = is_sampled ? find_silent_peer(journal, it, time_ns)
-                                               : find_other_joiner(journal, it, time_ns);
-    const char *peer = silent != NULL ? silent->name : NULL;
-    if (peer == NULL && is_sampled) {
-        peer = find_cut_peer(journal, it, time_ns);
-    }
+    const struct incident *peer = is_sampled ? find_silent_peer(journal, it, time_ns)
+                                             : find_other_joiner(journal, it, time_ns);
     const bool is_endless = !is_within_timeouts(journal, it, time_ns);
     /* Only a peer that has fallen silent can keep the request open beyond its timeout. */
     const bool may_still_ask = is_sampled && (!is_endless || peer != NULL);
@@ -270,8 +229,9 @@ static struct wait wait_to_join(struct journal *journal, const struct incident *
                        (!is_sampled || asks_downgrade || mentions(stack, "getVersion"));
     struct wait join = {0};
     if (awaits_peer) {
-        join = wait_of(journal, "join-waits-for-version", it, it->from_ns, time_ns,
-                       text_printf(journal->mem, "to join, while %s could not respond", peer));
+        join =
+            wait_of(journal, "join-waits-for-version", it, it->from_ns, time_ns,
+                    text_printf(journal->mem, "to join, while %s could not respond", peer->name));
     }
     bool may_ask_downgrade = join.match.bug == NULL && !is_endless &&
                              is_long(journal, it, time_ns) && (!is_sampled || awaits_peer);

@@ -348,11 +348,9 @@ static const struct bug rows[] = {
      .what = "an added member waits for the version of each peer without a timeout, so it does not "
              "start while a peer hangs, and two that start together wait for each other",
      .scenario = "etcd-join-waits-for-version",
-     .evidence =
-         "an added member without faults has not started Raft for 4 s, and still asks its "
-         "peers, while one of them lost power, or was starting, paused or newly cut off until "
-         "at most 8 s for each peer before the end; no member hangs in its handler for that "
-         "request",
+     .evidence = "an added member without faults has not started Raft for 4 s, and still asks its "
+                 "peers, while one of them lost power, or was starting or paused until at most 8 s "
+                 "for each peer before the end; no member hangs in its handler for that request",
      .claims = START_WAIT(6)},
     {.name = "join-asks-stale-member",
      .issue = 14174,

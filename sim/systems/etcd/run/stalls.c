@@ -66,11 +66,6 @@ void etcd_sample_stalls(struct cluster *cluster)
     etcd_sample_stacks(cluster, slow);
 }
 
-void etcd_sample_silent_voters(const struct phase_host *host)
-{
-    etcd_sample_stacks(&host->timeline->cluster, host->timeline->journal->examination.silent);
-}
-
 void etcd_sample_all_stacks(const struct phase_host *host)
 {
     etcd_sample_stacks(&host->timeline->cluster, UINT64_MAX);

@@ -14,8 +14,6 @@ void etcd_prepare_stack_samples(struct journal *journal, struct platform *platfo
 void etcd_sample_stalls(struct cluster *cluster);
 void etcd_sample_stacks(struct cluster *cluster, uint64_t members);
 void etcd_sample_all_stacks(const struct phase_host *host);
-/* For the voters that have not served the first read. One that is starting has got no slow call. */
-void etcd_sample_silent_voters(const struct phase_host *host);
 
 /* storage.c */
 /* Records the snapshot and WAL files of a member: four times a second, or `at_once`. */

@@ -161,41 +161,6 @@ KNOWN(added_voter_waits_for_the_version_of_a_paused_peer, "join-waits-for-versio
     fails(RULE_SERVED, "");
 }
 
-/* The second member asks for versions from 1s to 60s. A partition isolates the member `cut`. */
-static void joins_during_partition(size_t cut, int64_t from_ns, int64_t to_ns)
-{
-    struct oracle_sample sample = {.running = 7, .published = 5, .open = {7, 7, 7}};
-    *PUSH(journal, journal->oracle.samples) = sample;
-    sample.time_ns = from_ns;
-    for (size_t i = 0; i < 3 && cut < 3; i++) {
-        sample.open[i] = i == cut ? bit(cut) : 7 & ~bit(cut);
-    }
-    *PUSH(journal, journal->oracle.samples) = sample;
-    *PUSH(journal, journal->faults) = (struct fault){
-        .kind = "partition", .from_ns = from_ns, .to_ns = to_ns, .effects = CUTS_LINKS};
-    journal->members[1].added = true;
-    at(S(1));
-    logs(1, "opened backend db", "");
-    at(S(60));
-    has_stack(1, ASKS_VERSION);
-    fails(RULE_SETTLE, "");
-}
-
-KNOWN(peer_has_to_be_cut_off_after_the_start, "join-waits-for-version", "3.5.30")
-{
-    joins_during_partition(2, wrong ? 500 * MS_NS : S(2), S(60));
-}
-
-KNOWN(partition_has_to_cut_a_link_of_the_added_member, "join-waits-for-version", "3.5.30")
-{
-    joins_during_partition(wrong ? 3 : 2, S(2), S(60));
-}
-
-KNOWN(healed_link_explains_a_wait_until_the_retransmission, "join-waits-for-version", "3.5.30")
-{
-    joins_during_partition(2, S(2), wrong ? S(25) : S(30));
-}
-
 KNOWN(long_wait_of_an_added_voter_needs_its_log, "second-voter-waits", "3.5.30")
 {
     journal->members[1].added = true;
@@ -497,9 +462,6 @@ int main(void)
         cmocka_unit_test(test_checks_of_others_explain_no_stall_beside_a_leader),
         cmocka_unit_test(test_three_waits_follow_each_other),
         cmocka_unit_test(test_added_voter_waits_for_the_version_of_a_paused_peer),
-        cmocka_unit_test(test_peer_has_to_be_cut_off_after_the_start),
-        cmocka_unit_test(test_partition_has_to_cut_a_link_of_the_added_member),
-        cmocka_unit_test(test_healed_link_explains_a_wait_until_the_retransmission),
         cmocka_unit_test(test_long_wait_of_an_added_voter_needs_its_log),
         cmocka_unit_test(test_election_just_before_the_deadline_of_the_first_read),
         cmocka_unit_test(test_added_voter_explains_only_a_read_that_it_delays_throughout),

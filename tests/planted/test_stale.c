@@ -46,10 +46,34 @@ static void test_a_stale_read_is_shown_with_the_write_that_it_missed(void **stat
     assert_says(">Wrong: it contradicts call 1, finished ");
 }
 
+/* Returns how many reads the last campaign with --rules has found to be up to date. */
+static long reads_held(void)
+{
+    const char *end = strchr(strstr(output, "\n  linearizability/stale-read  ") + 1, '\n');
+    while (end[-1] != ' ') {
+        end--;
+    }
+    return strtol(end, NULL, 10);
+}
+
+static void test_a_campaign_checks_the_reads_after_an_accepted_one(void **state)
+{
+    (void)state;
+    write_file("stale.yaml", CUT_OFF);
+    assert_int_equal(quorate("campaign stale.yaml --seeds 1..10 --rules --known oracle/cannot"), 1);
+    const long before_first = reads_held();
+    assert_int_equal(quorate("campaign stale.yaml --seeds 1..10 --rules "
+                             "--known oracle/cannot,linearizability/stale-read"),
+                     0);
+    assert_true(reads_held() > before_first);
+    assert_says(" --known oracle/cannot/linearizable-reads --verbose");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_stale_read_is_shown_with_the_write_that_it_missed),
+        cmocka_unit_test(test_a_campaign_checks_the_reads_after_an_accepted_one),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

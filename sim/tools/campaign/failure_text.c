@@ -64,6 +64,22 @@ void tell_reason(const char *reason, const struct reason_layout *parts, const st
     }
 }
 
+/* Returns the fingerprints of the run's other failures that --known has accepted, apart from known
+ * bugs. Without them, a single run would report one of those, or stop its checks there. */
+static struct text_list accepted_beside(const struct campaign *c, const struct failed_run *run)
+{
+    struct text_list accepted = {0};
+    ARRAY_EACH (kind, c->kinds) {
+        ARRAY_EACH (other, (*kind)->runs) {
+            if ((*kind)->known && (*kind)->match.bug == NULL && other != run &&
+                other->part == run->part && other->seed == run->seed) {
+                text_list_add(&accepted, (*kind)->fingerprint, c->mem);
+            }
+        }
+    }
+    return accepted;
+}
+
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out)
 {
@@ -76,7 +92,9 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
     }
     command.events_limit = c->options.events_limit;
     command.last_options = run->differs ? " --twice" : option;
+    command.known = accepted_beside(c, run);
     printed_command_write(&command, out);
+    mem_free(c->mem, command.known.items);
 }
 
 void tell_flags(const struct failed_run *run, size_t indent, struct buf *out)

@@ -64,6 +64,7 @@ struct run_options job_options(const struct campaign *c, uint64_t seed)
     options.events_limit = c->options.events_limit;
     options.target = c->options.target;
     options.apps = c->options.apps;
+    options.known_to_campaign = c->options.known;
     return options;
 }
 

@@ -183,6 +183,7 @@ static _Noreturn void search_in_child(const struct cause_subject *given, int64_t
     subject.options.until_ns = o->until_ns;
     subject.options.recorded_files = o->recorded_files;
     subject.options.known = o->known;
+    subject.options.known_to_campaign = o->known_to_campaign;
     const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     (void)dup2(null, STDOUT_FILENO);
     (void)dup2(null, STDERR_FILENO);

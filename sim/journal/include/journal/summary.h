@@ -81,6 +81,8 @@ struct run_options {
     const char *recorded_files; /* run_checksums of the stored run that this one repeats, or NULL */
     struct slice known;         /* failures that do not count, see journal/known.h */
     struct text_list known_values; /* the values of --known that gave them */
+    /* Like `known`, but the run only looks past these failures. Its campaign accepts them. */
+    struct slice known_to_campaign;
     struct run_sink *sink;
     struct run_progress *progress; /* NULL: none */
     /* Receives warnings for the user while the run is in progress; NULL: they are dropped. */

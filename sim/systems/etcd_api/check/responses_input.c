@@ -333,7 +333,8 @@ static uint32_t dispensable_call(const struct journal *journal, const struct res
 static bool is_accepted(const struct journal *journal, const struct responses_finding *f)
 {
     const struct run_failure failure = {.rule = f->rule, .fingerprint = rule_fingerprint(f->rule)};
-    return known_has(journal->options.known, journal->given, &failure);
+    return known_has(journal->options.known, journal->given, &failure) ||
+           known_has(journal->options.known_to_campaign, journal->given, &failure);
 }
 
 /* Returns the call without whose response the history is to be checked again; CALL_NONE: none. */

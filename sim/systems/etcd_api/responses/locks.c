@@ -50,6 +50,21 @@ static void campaign_won(struct verifier *a, const struct exchange *x, const str
     key_shown(a, x, kv, OPEN_VALUE | OPEN_LEASE, got->rev);
 }
 
+/* True if all unresolved puts of the key have leases that are gone at this revision. */
+static bool has_only_expired_puts(struct verifier *a, struct model_key *key, int64_t revision)
+{
+    const struct pending_list *puts =
+        key_of(key)->pending != NULL ? &key_of(key)->pending->puts : NULL;
+    for (size_t i = 0; puts != NULL && i < puts->count; i++) {
+        const int64_t lease = puts->items[i].lease;
+        if (lease == 0 || (puts->items[i].open & OPEN_LEASE) != 0 ||
+            lease_may_exist(a, lease, verifier_span_of_revision(a, revision))) {
+            return false;
+        }
+    }
+    return puts != NULL && puts->count > 0;
+}
+
 void verifier_lock_granted(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     const Etcdserverpb__PutRequest *put = u->op->request_put;
@@ -60,7 +75,8 @@ void verifier_lock_granted(struct verifier *a, const struct exchange *x, const s
                !slice_eq(pb_slice(((V3lockpb__LockResponse *)u->response)->key), key->name)) {
         verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
                       "the key of a lock is not its name and its lease");
-    } else if (version_at(key, x->revision) == NULL && key_doubt(a, key, x->revision) != 0) {
+    } else if (version_at(key, x->revision) == NULL && key_doubt(a, key, x->revision) != 0 &&
+               !has_only_expired_puts(a, key, x->revision)) {
         const struct pending_list *puts = &key_of(key)->pending->puts;
         struct version *v =
             version_of(model_insert(&a->model, key, revision_at(a, x->revision)->last_gap));
@@ -76,7 +92,9 @@ void verifier_lock_granted(struct verifier *a, const struct exchange *x, const s
 static bool may_exist(struct verifier *a, const struct victory *won, int64_t revision)
 {
     const struct version *v = version_at(won->key, revision);
-    if (key_doubt(a, won->key, revision) & MAY_BE_PUT) {
+    const bool is_lock = won->by->call->method == METHOD_LOCK;
+    if ((key_doubt(a, won->key, revision) & MAY_BE_PUT) != 0 &&
+        !(is_lock && has_only_expired_puts(a, won->key, revision))) {
         return true;
     }
     return v != NULL && (v->base.lease == 0 || v->open & OPEN_LEASE ||

@@ -246,6 +246,24 @@ KNOWN(lock_without_its_key, "lock-without-lease", "3.4.23", "lock/no key")
     wait_and_lose_key(METHOD_LOCK, LOCK_1, LOCK_2);
 }
 
+/* Unanswered calls hide which revision has created the key, and which has deleted it. */
+KNOWN(lock_without_its_lease, "lock-without-lease", "3.4.23", "lock/no key")
+{
+    ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
+    ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':60", 1, "'ID':2,'TTL':60");
+    ok(METHOD_LOCK, NAME ",'lease':1", 2, LOCK_1);
+    ask(METHOD_LOCK, NAME ",'lease':2");
+    for (int i = 0; i < 4; i++) {
+        ask(METHOD_PUT, B);
+        report(METHOD_PUT, CLIENT_ABANDONED, slice_str(""), 0);
+    }
+    ok(METHOD_LEASE_REVOKE, "'ID':2", 5, "");
+    ok(METHOD_PUT, A, 6, "");
+    ok(wrong ? METHOD_PUT : METHOD_DELETE_RANGE, wrong ? A : LOCK_1, 8, wrong ? "" : "'deleted':1");
+    answer(METHOD_LOCK, 8, LOCK_2);
+    ok(METHOD_RANGE, LOCK_2, 9, "");
+}
+
 KNOWN(lock_waits_with_the_key_of_an_abandoned_call, "lock-without-lease", "3.4.23",
       "lock/two holders")
 {
@@ -383,6 +401,7 @@ int main(void)
         cmocka_unit_test(test_dropped_expiry_until_the_next_attempt),
         cmocka_unit_test(test_dropped_expiry_under_the_same_leader),
         cmocka_unit_test(test_lock_without_its_key),
+        cmocka_unit_test(test_lock_without_its_lease),
         cmocka_unit_test(test_lock_waits_with_the_key_of_an_abandoned_call),
         cmocka_unit_test(test_lock_is_won_with_a_newer_key),
         cmocka_unit_test(test_lock_is_won_after_its_lease_was_granted_again),

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "scenario/given_secrets.h"
 #include "scenario/name.h"
+#include "scenario/pasted.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
 
@@ -634,6 +635,8 @@ static int parse(struct slice text, const char *path, enum source source,
     if (text.len <= SCENARIO_BYTES_MAX) {
         if (text_decode(text, &decoded, &place, &why) != 0) {
             diagnostic_add(m, (struct position){place.line, place.column}, "%s", buf_cstr(&why));
+            cases = 0;
+        } else if (source == FROM_USER && pasted_report_invisible(buf_slice(&decoded), m)) {
             cases = 0;
         }
         text = buf_slice(&decoded);

@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "scenario/documents.h"
+#include "scenario/pasted.h"
 
 #define MAP_KEYS_MAX 4096
 
@@ -23,6 +24,7 @@ struct anchor {
 
 struct reading {
     yaml_parser_t parser;
+    struct slice text;
     struct diagnostics *m;
     struct mem *mem;
     bool failed; /* true after a syntax error or an exceeded limit: reading stops */
@@ -40,6 +42,15 @@ static struct position place(yaml_mark_t mark)
     return (struct position){(int)mark.line + 1, (int)mark.column + 1};
 }
 
+static bool has_tab_in_line(struct slice text, yaml_mark_t mark)
+{
+    struct slice line = slice_cut(&text, '\n');
+    for (size_t i = 0; i < mark.line; i++) {
+        line = slice_cut(&text, '\n');
+    }
+    return slice_find(line, '\t') >= 0;
+}
+
 static bool next_event(struct reading *r, yaml_event_t *event)
 {
     if (r->documents != NULL &&
@@ -51,6 +62,11 @@ static bool next_event(struct reading *r, yaml_event_t *event)
     }
     if (yaml_parser_parse(&r->parser, event)) {
         return true;
+    }
+    /* In a manifest, these may be within a script or a document, so they only follow the error. */
+    if (r->documents == NULL && pasted_report_syntax(r->text, r->m)) {
+        r->failed = true;
+        return false;
     }
     const char *problem = r->parser.problem != NULL ? r->parser.problem : "malformed";
     yaml_mark_t mark = r->parser.problem_mark;
@@ -64,7 +80,9 @@ static bool next_event(struct reading *r, yaml_event_t *event)
         }
     }
     if (strstr(problem, "cannot start any token") != NULL) {
-        problem = "this character is not allowed here; indent with spaces, not with tabs";
+        problem = has_tab_in_line(r->text, mark)
+                      ? "this character is not allowed here; indent with spaces, not with tabs"
+                      : "a value that begins with this character needs quotes";
     }
     /* In {at: ${time}} the brace of the variable begins another map. */
     const char *hint = strstr(problem, "expected ',' or '}'") != NULL
@@ -74,6 +92,9 @@ static bool next_event(struct reading *r, yaml_event_t *event)
         diagnostic_add(r->m, place(mark), "not YAML: %s (%s)%s", problem, r->parser.context, hint);
     } else {
         diagnostic_add(r->m, place(mark), "not YAML: %s", problem);
+    }
+    if (r->documents != NULL) {
+        (void)pasted_report_syntax(r->text, r->m);
     }
     r->failed = true;
     return false;
@@ -156,6 +177,9 @@ static struct tree *read_scalar(struct reading *r, const yaml_event_t *event)
     if (len > 0 && memchr(value, 0, len) != NULL) {
         diagnostic_add(r->m, t->at, "text may not hold the character NUL");
         len = 0;
+    }
+    if (plain && r->documents == NULL && pasted_has_quotes(slice_of(value, len))) {
+        diagnostic_add(r->m, t->at, "these are typographic quotes; write \" or ' instead");
     }
     t->text = mem_strdup(r->mem, value, len);
     t->len = len;
@@ -305,29 +329,11 @@ static struct tree *read_node(struct reading *r, const yaml_event_t *event, int 
     }
 }
 
-/* Names the likely causes of a syntax error in a text that was copied from a page or a chat. */
-static void report_pasted(struct slice text, struct diagnostics *m)
-{
-    for (int number = 1; text.len > 0; number++) {
-        struct slice line = slice_cut(&text, '\n');
-        if (slice_starts_with(line, "```")) {
-            diagnostic_add(m, (struct position){number, 1},
-                           "this is a Markdown code fence; remove the line");
-        }
-        for (size_t i = 0; i + 1 < line.len && line.ptr[i] != '#'; i++) {
-            if (line.ptr[i] == 0xC2 && line.ptr[i + 1] == 0xA0) {
-                diagnostic_add(m, (struct position){number, (int)i + 1},
-                               "this is a no-break space (U+00A0); replace it with a space");
-                break;
-            }
-        }
-    }
-}
-
 static struct tree *read_stream(struct reading r, struct slice text)
 {
     struct diagnostics *m = r.m;
     struct tree *root = NULL;
+    r.text = text;
     if (!yaml_parser_initialize(&r.parser)) {
         diagnostic_add(m, (struct position){1, 1}, "no memory for the YAML parser");
         return NULL;
@@ -356,9 +362,6 @@ static struct tree *read_stream(struct reading r, struct slice text)
             root = NULL;
         }
         yaml_event_delete(&event);
-    }
-    if (r.parser.error != YAML_NO_ERROR) {
-        report_pasted(text, m);
     }
     yaml_parser_delete(&r.parser);
     root = r.documents != NULL ? r.documents : root;

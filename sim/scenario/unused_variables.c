@@ -125,8 +125,8 @@ void refuse_unused_variables(const struct parsed_file *file, struct diagnostics 
     const struct tree *vary = tree_get(file->root, "vary");
     for (size_t i = 0; vary != NULL && i < vary->count; i++) {
         const struct tree *cases = file->vary->tables[i].cases;
-        if (cases->count > 1 && !is_used(file->root, vary->keys[i]->text, m->mem) &&
-            !refuse_unmentioned_column(file->root, vary->keys[i], cases->items[0], m)) {
+        if (!refuse_unmentioned_column(file->root, vary->keys[i], cases->items[0], m) &&
+            cases->count > 1 && !is_used(file->root, vary->keys[i]->text, m->mem)) {
             check_table(file->root, vary->keys[i], cases, m);
         }
     }

@@ -38,11 +38,12 @@ static bool is_plain(const char *text)
            strchr(" -<>=%+.", text[0]) == NULL && text[len - 1] != ' ';
 }
 
-/* True for the characters of three bytes that YAML forbids, or takes for the end of a line. */
+/* True for the characters of three bytes that YAML forbids or takes for the end of a line, and
+ * for those of pasted_report_invisible. */
 static bool is_special(const uint8_t *p)
 {
-    static const char *const specials[] = {"\u2028", "\u2029", "\uFEFF", "\xEF\xBF\xBE",
-                                           "\xEF\xBF\xBF"};
+    static const char *const specials[] = {"\u200B", "\u2028",       "\u2029",      "\u202F",
+                                           "\uFEFF", "\xEF\xBF\xBE", "\xEF\xBF\xBF"};
     for (size_t i = 0; i < sizeof(specials) / sizeof(specials[0]) && p[0] >= 0xE2; i++) {
         if (strncmp((const char *)p, specials[i], 3) == 0) {
             return true;
@@ -60,7 +61,7 @@ void write_text(struct buf *out, const char *text)
     buf_add_u8(out, '"');
     for (const char *c = text; *c != '\0'; c++) {
         const uint8_t *p = (const uint8_t *)c;
-        if (p[0] == 0xC2 && p[1] >= 0x80 && p[1] < 0xA0) {
+        if (p[0] == 0xC2 && p[1] >= 0x80 && p[1] <= 0xA0) {
             buf_printf(out, "\\x%02x", p[1]);
             c++;
         } else if (is_special(p)) {

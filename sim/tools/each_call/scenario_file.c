@@ -25,6 +25,8 @@ struct writer {
     struct mem *mem;
     const char *login; /* a flag for commands, or "" */
     struct buf steps;
+    bool has_break;
+    bool has_final_outage;
 };
 
 /* Time ------------------------------------------------------------------------------------------*/
@@ -302,7 +304,6 @@ static void add_break(struct writer *w, const struct call_row *row)
 
 static void add_steps(struct writer *w, int64_t over_ns)
 {
-    bool has_break = false;
     if (w->table->plain[PLAIN_OUTAGE].name != NULL) {
         add_outage(w);
     }
@@ -314,10 +315,10 @@ static void add_steps(struct writer *w, int64_t over_ns)
         }
         if (row->cases[COLUMN_BREAK_WATCH].name != NULL) {
             add_break(w, row);
-            has_break = true;
+            w->has_break = true;
         }
     }
-    if (has_break) {
+    if (w->has_break) {
         add_writes(w, "watch != kept", BREAK_LABEL " + 100ms");
         buf_add_str(&w->steps, "  - {if: watch == compacted, compact: newest}\n");
     }
@@ -339,9 +340,18 @@ static const char *watch_word(enum call_column column)
     }
 }
 
-/* A watch is broken after the start, even if it was created during it. */
-static void add_cases(const struct call_table *table, struct buf *out)
+static void add_column(const char *name, const char *value, bool is_used, struct buf *out)
 {
+    if (is_used) {
+        buf_printf(out, "%s%s: %s", slice_ends_with(buf_slice(out), "{") ? "" : ", ", name, value);
+    }
+}
+
+/* A watch is broken after the start, even if it was created during it. A file may have only the
+ * columns that it uses. */
+static void add_cases(const struct writer *w, struct buf *out)
+{
+    const struct call_table *table = w->table;
     const struct call_case *c;
     buf_add_str(out, "vary:\n  case:\n");
     for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
@@ -353,9 +363,12 @@ static void add_cases(const struct call_table *table, struct buf *out)
         const bool is_in_start =
             row != NULL && row->stage == STAGE_START && column < COLUMN_BREAK_WATCH;
         if (c->name != NULL) {
-            buf_printf(out, "    %s: {outage: %s, watch: %s, restart: %s, final-outage: %s}\n",
-                       c->name, truth(has_outage), watch_word(column), truth(is_in_start),
-                       truth(i == PLAIN_FINAL_OUTAGE));
+            buf_printf(out, "    %s: {", c->name);
+            add_column("outage", truth(has_outage), table->plain[PLAIN_OUTAGE].name != NULL, out);
+            add_column("watch", watch_word(column), w->has_break, out);
+            add_column("restart", truth(is_in_start), w->s->app_count > 0, out);
+            add_column("final-outage", truth(i == PLAIN_FINAL_OUTAGE), w->has_final_outage, out);
+            buf_add_str(out, "}\n");
         }
     }
 }
@@ -369,6 +382,7 @@ static void amend_applications(struct writer *w)
         set_key(app, "restart-during-start", "${restart}", w->mem);
         if (w->s->apps[i].has_final_outage) {
             set_key(app, "final-outage", "${final-outage}", w->mem);
+            w->has_final_outage = true;
         }
     }
 }
@@ -396,6 +410,6 @@ void scenario_file_write(const struct call_table *table, struct buf *out)
     amend_applications(&w);
     add_steps(&w, make_time(&w));
     scenario_write_extended(w.s, buf_slice(&w.steps), table->plain[PLAIN_NO_FAULTS].name, out);
-    add_cases(table, out);
+    add_cases(&w, out);
     scenario_free(w.s);
 }

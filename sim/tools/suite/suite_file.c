@@ -7,6 +7,7 @@
 #include "scenario/given_secrets.h"
 #include "scenario/holdings.h"
 #include "scenario/inputs.h"
+#include "scenario/pasted.h"
 #include "scenario/runbook_effect.h"
 #include "scenario/tree.h"
 
@@ -467,7 +468,7 @@ int suite_file_parse(struct suite_file *file, struct buf *errors)
         diagnostic_add(&found, (struct position){1, 1}, "longer than 1 MiB");
     } else if (text_decode(file->text, &text, &place, &why) != 0) {
         diagnostic_add(&found, (struct position){place.line, place.column}, "%s", buf_cstr(&why));
-    } else {
+    } else if (!pasted_report_invisible(buf_slice(&text), &found)) {
         r.root = tree_read(buf_slice(&text), &found, r.mem);
     }
     if (r.root != NULL) {

@@ -105,6 +105,7 @@ class Errors(Case):
                 ("on: sim\ntests: [a]", 2, "tests: {failover:"),
                 ("tests:\n  t: {command: 'true'}", 2, "scenarios: [controlled]"),
                 ("tests:\n  ../t: {scenarios: a}", 2, "letters"),
+                ("tests:\n\u00a0\u00a0t: {scenarios: a}", 2, "no-break space"),
                 ("tests:\n  t: {scenarios: []}", 2, "files or directories"),
                 ("tests:\n  t: {scenarios: [a,\n    b]}", 3, 'no scenario "b"'),
                 ("tests:\n  t: {scenarios: [regress]}", 2, 'no scenario "regress"'),

@@ -22,6 +22,13 @@ static void test_message_shows_the_right_form(void **state)
     } cases[] = {
         {"```\n", "Markdown code fence"},
         {"leader:\xC2\xA0n1\nboot: warm\n", "5:8: this is a no-break space"},
+        {"  ~~~\n- a\n", "Markdown code fence"},
+        {"until: 5s\u00A0\n", "5:10: this is a no-break space"},
+        {"apps: {w: {never: 'lost\u00A0lock'}}\n", "5:24: this is a no-break space"},
+        {"\u200Buntil: 5s\n", "zero-width space"},
+        {"apps: {w: {never: \u201Clost\u201D}}\n", "typographic quotes"},
+        {"timeline:\n  - {crash: n1}\n  \u2013 {crash: n2}\n", "write `-` instead"},
+        {"about: `x` fails\n", "begins with this character needs quotes"},
         {STEP("expire-certificate: n1"), "needs `tls: true`"},
         {"tls: on\n", "members"},
         {"tls: members\n" STEP("renew-certificate: [n1, clients]"), "clients have no certificate"},

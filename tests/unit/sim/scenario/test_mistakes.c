@@ -75,12 +75,22 @@ static void test_variable_that_nothing_uses_is_refused(void **state)
                     "t.yaml:5:22: nothing uses \"y\", so the cases a and c test the same; write "
                     "\"${y}\" where the value belongs, or remove a case\n");
     assert_accepted(TABLE "about: ${y}\nweight: ${x}\n");
-    assert_mistakes(TABLE "weight: ${x}\n",
-                    "t.yaml:5:22: nothing uses \"y\"; write \"${y}\" where the value belongs, or "
-                    "remove it\n");
-    assert_accepted(TABLE "expect: [{at: end, if: v == a, voters: 3}]\n");
+#define NO_Y \
+    "t.yaml:5:22: nothing uses \"y\"; write \"${y}\" where the value belongs, or remove it\n"
+    assert_mistakes(TABLE "weight: ${x}\n", NO_Y);
+    assert_mistakes(TABLE "expect: [{at: end, if: v == a, voters: '${x}'}]\n", NO_Y);
+    assert_mistakes(HEAD "vary: {v: {a: {x: 1, y: 1}}}\nweight: ${x}\n", NO_Y);
+    assert_accepted(HEAD "vary: {v: {a: {}, b: {}}}\nexpect: [{at: end, if: v == a, voters: 3}]\n");
     assert_accepted(TABLE "expect: [{at: end, if: y == 1, voters: '${x}'}]\n");
     assert_accepted(HEAD "vary: {v: [1, 2]}\nexpect: [{at: end, if: v != 1, voters: 3}]\n");
+}
+
+static void test_pasted_text_gets_only_its_cause(void **state)
+{
+    (void)state;
+    assert_mistakes(HEAD "```\n", "t.yaml:5:1: this is a Markdown code fence; remove the line\n");
+    assert_accepted(HEAD "about: \"a\\u00A0b\" # a\u00A0comment\n");
+    assert_accepted(HEAD "about: |\n  ```\n  code\n  ```\n");
 }
 
 static void test_limit_that_no_case_can_exceed_is_refused(void **state)
@@ -313,6 +323,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_all_mistakes_of_a_file_are_reported_together),
         cmocka_unit_test(test_variable_that_nothing_uses_is_refused),
+        cmocka_unit_test(test_pasted_text_gets_only_its_cause),
         cmocka_unit_test(test_limit_that_no_case_can_exceed_is_refused),
         cmocka_unit_test(test_limit_as_long_as_the_interval_is_refused),
         cmocka_unit_test(test_the_nearest_keys_of_a_long_list_come_first),

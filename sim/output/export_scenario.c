@@ -241,6 +241,18 @@ static void remove_option_flags(const struct journal *journal, struct scenario *
     }
 }
 
+/* A failure does not need an event that its run has missed. */
+static void keep_seen_events(const struct journal *journal, struct scenario *s, struct mem *mem)
+{
+    s->reaches = mem_zalloc(mem, s->reach_count + 1, sizeof(s->reaches[0]));
+    s->reach_count = 0;
+    for (size_t i = 0; i < journal->s->reach_count && journal->reaches != NULL; i++) {
+        if (journal->reaches[i] == REACH_SEEN) {
+            s->reaches[s->reach_count++] = journal->s->reaches[i];
+        }
+    }
+}
+
 void output_scenario(const struct journal *journal, const char *build, bool copies_flags,
                      struct buf *out)
 {
@@ -273,7 +285,9 @@ void output_scenario(const struct journal *journal, const char *build, bool copi
     s.from.seed = journal->options.seed;
     s.from.build = build;
     s.from.fails = worst != NULL ? worst->checker : NULL;
-    s.reach_count = scenario_keeps_demands(&s) ? s.reach_count : 0;
+    if (!scenario_keeps_demands(&s)) {
+        keep_seen_events(journal, &s, mem);
+    }
     if (!copies_flags && journal->options.target != NULL) {
         remove_option_flags(journal, &s, mem);
     }

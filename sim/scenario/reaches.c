@@ -183,8 +183,13 @@ static void write_item(const struct scenario *s, const struct reach_spec *reach,
     if (reach->may_be_hidden) {
         buf_printf(&keys, ", optional: %s", reach->may_be_missed ? "true" : "if-hidden");
     }
-    buf_printf(out, "  - {%s}\n", buf_cstr(&keys) + strlen(", "));
+    buf_printf(out, "{%s}", buf_cstr(&keys) + strlen(", "));
     buf_fini(&keys);
+}
+
+void scenario_write_reach(const struct scenario *s, const struct reach_spec *reach, struct buf *out)
+{
+    write_item(s, reach, NULL, out);
 }
 
 void write_reaches(const struct scenario *s, const int64_t *fired_ns, const char *only_case,
@@ -193,8 +198,9 @@ void write_reaches(const struct scenario *s, const int64_t *fired_ns, const char
     const size_t start = out->len;
     for (size_t i = 0; i < s->reach_count; i++) {
         if (is_writable(&s->reaches[i], fired_ns)) {
-            buf_add_str(out, out->len == start ? "reaches:\n" : "");
+            buf_add_str(out, out->len == start ? "reaches:\n  - " : "  - ");
             write_item(s, &s->reaches[i], only_case, out);
+            buf_add_u8(out, '\n');
         }
     }
 }

@@ -16,7 +16,8 @@ static bool is_visible(const struct timeline *t, const struct reach_spec *reach)
 
 void reaches_make(struct timeline *t)
 {
-    t->reaches = mem_zalloc(t->mem, t->s->reach_count + 1, sizeof(t->reaches[0]));
+    t->reaches = mem_zalloc(t->journal->mem, t->s->reach_count + 1, sizeof(t->reaches[0]));
+    t->journal->reaches = t->reaches;
     for (size_t i = 0; i < t->s->reach_count; i++) {
         const struct reach_spec *reach = &t->s->reaches[i];
         t->reaches[i] = is_visible(t, reach) ? REACH_MISSED : REACH_UNCHECKED;

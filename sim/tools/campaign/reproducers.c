@@ -180,8 +180,8 @@ static size_t count_new(const struct trial *trial)
     return count;
 }
 
-/* A recording lacks `reaches`, by which the reruns of a user's test show that they are evidence.
- * Only a search with random faults gains enough from a recording to do without that. */
+/* The reruns of a user's test show by `reaches` that they are evidence, and a recording may lack
+ * some items. Only a search with random faults gains enough from it to do without those. */
 static bool needs_own_events(const struct scenario *s)
 {
     return s->reach_count > 0 && !shipped_contains(s->path) &&

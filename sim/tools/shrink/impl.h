@@ -440,6 +440,9 @@ uint64_t anchors_seeds_needed(const struct shrink *shrink);
 /* Gives the result a witness that the steps which need an event or a leader have had it. */
 void witness_add_to_result(struct shrinking *sh);
 
+/* given_events.c: takes one run if the original has `reaches`. */
+void given_events_add_to_result(struct shrinking *sh, const struct scenario *given);
+
 /* shrink.c --------------------------------------------------------------------------------------*/
 
 /* Runs the scenario, and makes the run the smallest failing run. Returns ERR_NOT_FOUND if it does

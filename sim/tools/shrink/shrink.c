@@ -716,7 +716,7 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         reduce_by_rate(&sh);
         explain(&sh);
     } else if (err == 0) {
-        sh.closing_runs = VERIFYING_RUNS;
+        sh.closing_runs = VERIFYING_RUNS + (s->reach_count > 0 ? 1 : 0);
         if (shrink->unmodified) {
             reduce_unmodified(&sh);
         } else {
@@ -728,6 +728,7 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         } else {
             witness_add_to_result(&sh);
         }
+        given_events_add_to_result(&sh, s);
         err = verify(&sh, why);
         if (err == 0) {
             try_fresh_seeds(&sh);

@@ -47,6 +47,20 @@ class Recordings(Case):
         self.assertIn("recorded: pass", self.said("record", scenario, "-o", "r.yaml", code=0))
         self.assertIn(reaches, self.read("r.yaml"))
 
+    def test_a_recorded_or_shrunk_failure_cannot_pass_without_its_situation(self):
+        scenario = self.write_scenario(
+            "members: 1\nuntil: 3s\napps: {w: {never: ^BAD, recovery-check: false}}\nreaches:\n"
+            "  - {when: 'printed(w, \"^retries\")', after: 100ms, before: p}\n  - voters == 2", "at: 2s, ctl: put a 1, as: p")
+        app = "--app", "w=sh w.sh"
+        for command in ["record"], ["shrink", "--jobs", 1]:
+            with self.subTest(command[0]):
+                self.write("w.sh", "echo starts; etcdctl put b 1; sleep 1; echo retries; echo BAD; sleep 99")
+                self.quorate(*command, scenario, *app, "-o", "kept.yaml")
+                self.write("w.sh", "echo starts; etcdctl put b 1; sleep 1; echo retries; sleep 99")
+                self.quorate("run", "kept.yaml", *app)
+                self.write("w.sh", "echo starts; etcdctl put b 1; sleep 99")
+                self.assertIn("never seen: printed(w", self.said("run", "kept.yaml", *app))
+
     def test_shrink_does_not_call_a_gap_a_pass(self):
         for gap, keys in GAPS.items():
             with self.subTest(gap=gap):

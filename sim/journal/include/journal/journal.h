@@ -113,6 +113,7 @@ struct journal {
     struct run_options options;
     struct situations situations;
     enum reach reach;
+    const enum reach *reaches; /* for each item of `reaches` */
     struct run_drawn drawn;
     bool draws;          /* true if the nemesis may add steps */
     size_t step_limit;   /* with `draws`: the number of steps that the scenario has room for */

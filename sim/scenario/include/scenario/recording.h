@@ -14,7 +14,7 @@ static inline bool scenario_records_gap(const struct scenario *s)
 }
 
 /* True unless the file is about a failure. Only a failure makes up for what the scenario has asked
- * for under `needs` and `reaches`. */
+ * for under `needs` and `reaches`, and its run has lacked. */
 static inline bool scenario_keeps_demands(const struct scenario *s)
 {
     return s->from.fails == NULL || scenario_records_gap(s);

@@ -332,6 +332,9 @@ const char *scenario_expand_script(const char *script, struct mem *mem);
  * NULL, steps[i] was seen to fire at fired_ns[i] of the timeline (INT64_MIN: never): steps that
  * never fired are left out, and those that waited for them get a time instead. */
 void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct buf *out);
+/* Appends one item of `reaches`, in braces. It must not be about a random failpoint. */
+void scenario_write_reach(const struct scenario *s, const struct reach_spec *reach,
+                          struct buf *out);
 
 /* Returns a copy of the text with `new` in each place of `old`. */
 const char *scenario_replace(struct mem *mem, const char *text, const char *old, const char *new);

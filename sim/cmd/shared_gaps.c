@@ -56,12 +56,8 @@ enum verdict shared_gaps_verdict(const struct shared_gaps *gaps, struct buf *out
         text_wrap(out, buf_cstr(&text), INDENT, WIDTH - INDENT);
     }
     ARRAY_EACH (it, gaps->list) {
-        struct gap_sums sums = it->sums;
-        buf_clear(&text);
-        if (it->has_goals) {
-            gaps_pack_goals(&it->goals, &text);
-            gap_sums_add(&sums, buf_slice(&text), false, out->mem);
-        }
+        const struct gap_sums sums =
+            it->has_goals ? gap_sums_of_goals(&it->goals, out->mem) : it->sums;
         if (gap_sums_verdict(&sums) != VERDICT_PASS) {
             verdict = VERDICT_UNDECIDED;
             buf_clear(&text);

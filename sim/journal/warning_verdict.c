@@ -7,7 +7,7 @@
 #include "journal/rule_results.h"
 
 #define LISTED_MAX  4 /* gaps of one case */
-#define MORE_SEEDS  "run `quorate campaign` with more seeds"
+#define NOT_SEEN    "not seen: %s"
 #define NO_RESULT   "the run has no result; without --known, it says why"
 #define NO_TIMELINE "a failure ended the run in its warm-up; fix that failure, even if it is known"
 
@@ -48,6 +48,12 @@ static bool has_no_result(const struct journal *journal)
     return worst == VERDICT_UNDECIDED || worst == VERDICT_UNFINISHED;
 }
 
+/* Each goal has to be reached by some run of some case of the file. */
+static bool shares_goals(const struct journal *journal)
+{
+    return !journal->options.stands_alone || journal->given->case_name != NULL;
+}
+
 /* Each gap has a line with a line number and a text. A run without gaps has one empty line, and
  * nothing stands for a run that does not count. */
 void gaps_pack(const struct journal *journal, struct buf *out)
@@ -59,22 +65,14 @@ void gaps_pack(const struct journal *journal, struct buf *out)
         buf_add_str(out, "0 " NO_RESULT "\n");
     }
     ARRAY_EACH (caveat, journal->caveats) {
-        if (caveat_class(caveat->kind) == CLASS_GAP) {
+        if (caveat_class(caveat->kind) == CLASS_GAP &&
+            (caveat->kind != CAVEAT_NOT_SEEN || !shares_goals(journal))) {
             pack_gap(caveat, out);
         }
     }
     /* A timeline that a failure has ended cannot show that the gaps of other runs were chance. */
     if (out->len == mark && !journal->timeline_incomplete) {
         buf_add_str(out, "\n");
-    }
-}
-
-void gaps_pack_goals(const struct goal_sums *goals, struct buf *out)
-{
-    ARRAY_EACH (goal, goals->list) {
-        if (goal_is_missed(goal)) {
-            buf_printf(out, "0 not seen: %s; " MORE_SEEDS "\n", goal->name);
-        }
     }
 }
 
@@ -105,6 +103,20 @@ void gap_sums_add(struct gap_sums *sums, struct slice packed, bool has_failed, s
             gap_sums_entry(sums, line, text, mem)->runs++;
         }
     }
+}
+
+struct gap_sums gap_sums_of_goals(const struct goal_sums *goals, struct mem *mem)
+{
+    struct gap_sums sums = {0};
+    struct buf packed = {.mem = mem};
+    ARRAY_EACH (goal, goals->list) {
+        if (goal_is_missed(goal)) {
+            buf_printf(&packed, "0 " NOT_SEEN "; %s\n", goal->name, caveat_remedy(CAVEAT_NOT_SEEN));
+        }
+    }
+    gap_sums_add(&sums, buf_slice(&packed), false, mem);
+    buf_fini(&packed);
+    return sums;
 }
 
 /* Returns the first gap that all runs have, or NULL. */
@@ -186,19 +198,29 @@ static void fail_for_flaws(struct journal *journal, enum caveat_kind kind)
     }
 }
 
+/* Most runs of a search lack some evidence, so only a run that stands alone lists that. */
+static void add_missed_goals(struct journal *journal)
+{
+    struct buf packed = {.mem = journal->mem};
+    struct goal_sums goals = {0};
+    goals_pack(journal, &packed);
+    goal_sums_add(&goals, slice_str(""), buf_slice(&packed), journal->mem);
+    ARRAY_EACH (goal, goals.list) {
+        if (goal_is_missed(goal) && (!goal->is_evidence || !shares_goals(journal))) {
+            journal_add_caveat(journal, CAVEAT_NOT_SEEN,
+                               text_printf(journal->mem, NOT_SEEN, goal->name), 1);
+        }
+    }
+    goal_sums_fini(&goals, journal->mem);
+    buf_fini(&packed);
+}
+
 static void fail_for_gaps(struct journal *journal)
 {
     struct buf packed = {.mem = journal->mem};
     struct buf text = {.mem = journal->mem};
     struct gap_sums sums = {0};
     gaps_pack(journal, &packed);
-    if (journal->given->case_name == NULL && !journal->timeline_incomplete) {
-        struct goal_sums goals = {0};
-        goals_pack(journal, &text);
-        goal_sums_add(&goals, slice_str(""), buf_slice(&text), journal->mem);
-        gaps_pack_goals(&goals, &packed);
-        buf_clear(&text);
-    }
     gap_sums_add(&sums, buf_slice(&packed), journal_worst_failure(journal) != NULL, journal->mem);
     if (gap_sums_verdict(&sums) == VERDICT_UNDECIDED) {
         buf_add_str(&text, "the run has not tested all that it was asked to\n");
@@ -213,6 +235,9 @@ void journal_conclude(struct journal *journal)
         if (caveat_class(kind) == CLASS_FLAW) {
             fail_for_flaws(journal, kind);
         }
+    }
+    if (!journal->timeline_incomplete && !journal->cut_short) {
+        add_missed_goals(journal);
     }
     journal_accept_failures(journal);
     if (journal->options.stands_alone && !journal->cut_short) {

@@ -36,9 +36,11 @@ static struct goal_counts count_goals(const struct campaign *c)
 
 bool goals_fail(const struct campaign *c)
 {
-    const struct goal_counts counts = count_goals(c);
+    struct gap_sums gaps = gap_sums_of_goals(&c->goals, c->mem);
+    const enum verdict verdict = gap_sums_verdict(&gaps);
+    gap_sums_fini(&gaps, c->mem);
     return c->options.shards == 1 && !c->by_failures && !campaign_unfinished(c) &&
-           counts.missed_sometimes + counts.missed_evidence > 0;
+           verdict != VERDICT_PASS;
 }
 
 void goals_tell(const struct campaign *c, bool verbose, struct buf *out)

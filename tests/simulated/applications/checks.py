@@ -188,6 +188,12 @@ class Checks(Case):
                 self.quorate(*words, "--shard", f"{shard}/2", "--db", f"{code}-{shard}.db")
             self.quorate("merge", "--verdict", "-o", "all.db", f"{code}-1.db", f"{code}-2.db", code=code)
 
+    def test_a_missed_line_of_sometimes_is_a_gap_in_json(self):
+        file = self.scenario("w: {exit: 0, sometimes: [a, b]}", members="[]", more="until: 1s")
+        caveats = self.json("run", file, "--app", "w=echo a", code=6)["caveats"]
+        self.assertEqual([(one["kind"], one["text"]) for one in caveats if one["class"] == "gap"],
+                         [("not-seen", 'not seen: w prints "b"')])
+
     def test_files_and_the_state_come_out_of_a_run(self):
         file = self.scenario("w: ", "at: 1s, partition: {isolate: w}", more="until: 3s")
         app = "--app", "w=cd $QUORATE_DIR; mkdir d; seq 20000 >d/f; echo written; sleep 2; : >late; sleep 9"

@@ -30,9 +30,9 @@ void journal_conclude(struct journal *journal);
 
 /* Appends the gaps of a finished run as a text for gap_sums_add. */
 void gaps_pack(const struct journal *journal, struct buf *out);
-/* Likewise for the goals that were missed. All cases of a file share these, so a run that stands
- * alone has such gaps only if it is no case. */
-void gaps_pack_goals(const struct goal_sums *goals, struct buf *out);
+/* Returns the goals that all runs have missed, as the gaps of one run. All cases of a file share
+ * their goals, so gaps_pack has them only for a run that stands alone and is no case. */
+struct gap_sums gap_sums_of_goals(const struct goal_sums *goals, struct mem *mem);
 /* True for the cases whose runs share one gap_sums with the other such cases of their file and
  * series: the points of a sweep, of which the last may lie beyond the operation that it hits. */
 bool gaps_are_pooled(const struct scenario *s);

@@ -1,6 +1,7 @@
 /* The settings of the releases 3.4.0 to 3.7.1. */
 #include "scenario/etcd_settings.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "base/macros.h"
@@ -234,6 +235,35 @@ const char *etcd_setting_nearest(const char *text)
     }
     const char *same = etcd_setting_name(text);
     return same != NULL ? same : diagnostic_suggest(flag_short_name(text), names, COUNT(names));
+}
+
+/* True if one letter is added, missing or changed, or if two neighbours are swapped. */
+static bool is_one_edit_apart(struct slice a, struct slice b)
+{
+    while (a.len > 0 && b.len > 0 && a.ptr[0] == b.ptr[0]) {
+        a = slice_from(a, 1);
+        b = slice_from(b, 1);
+    }
+    while (a.len > 0 && b.len > 0 && a.ptr[a.len - 1] == b.ptr[b.len - 1]) {
+        a.len--;
+        b.len--;
+    }
+    const bool is_swap = a.len == 2 && b.len == 2 && a.ptr[0] == b.ptr[1] && a.ptr[1] == b.ptr[0];
+    return is_swap || MAX(a.len, b.len) == 1;
+}
+
+const char *etcd_setting_of_mistyped(const char *variable, struct mem *mem)
+{
+    struct slice rest = slice_str(variable);
+    const struct slice prefix = slice_cut(&rest, '_');
+    if (!is_one_edit_apart(prefix, slice_str("ETCD")) || isdigit(prefix.ptr[prefix.len - 1])) {
+        return NULL;
+    }
+    char *flag = text_copy_slice(mem, rest);
+    for (char *c = flag; *c != '\0'; c++) {
+        *c = (char)(*c == '_' ? '-' : tolower((unsigned char)*c));
+    }
+    return etcd_setting_find(flag) != NULL ? flag : NULL;
 }
 
 bool etcd_setting_is_for_one_start(const char *name)

@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/incident.h"
+#include "scenario/etcd_settings.h"
 #include "scenario/flag_file.h"
 #include "scripted.h"
 
@@ -209,8 +210,15 @@ void given_start_keep(struct member *m, const struct member_launch *launch)
                           .value = journal_shared(journal, slice_str(r.flags.items[i].value))};
     }
     start->variables.count = 0;
+    start->mistyped = (struct text_list){0};
     for (size_t i = 0; i < launch->var_count && i < FLAGS_MAX; i++) {
         const struct env_var *var = &launch->vars[i];
+        const char *meant = etcd_setting_of_mistyped(var->name, mem);
+        if (meant != NULL && *var->value != '\0' &&
+            strcmp(flag_value_or(&m->view->flags, meant, ""), var->value) != 0) {
+            text_list_add(&start->mistyped, journal_shared(journal, slice_str(var->name)),
+                          journal->mem);
+        }
         if (slice_starts_with(slice_str(var->name), "ETCD_") && *var->value != '\0') {
             *PUSH(journal, start->variables) =
                 (struct given_variable){.name = journal_shared(journal, slice_str(var->name)),
@@ -225,6 +233,11 @@ void given_start_keep(struct member *m, const struct member_launch *launch)
         start->file_text = journal_shared(journal, slice_str(buf_cstr(&text)));
     }
     mem_pool_free(pool);
+}
+
+struct text_list member_mistyped_variables(const struct member *m)
+{
+    return m->scripted != NULL ? m->scripted->given_start.mistyped : (struct text_list){0};
 }
 
 void given_start_logged(struct member *m, struct slice text)

@@ -16,6 +16,7 @@ struct given_variable {
 struct given_start {
     struct flag_list arguments;
     ARRAY(struct given_variable) variables; /* those with the prefix ETCD_ and a value */
+    struct text_list mistyped;              /* see member_mistyped_variables */
     const char *file_text;                  /* NULL: it has no configuration file */
     const char *logged; /* the line in which it lists its settings; NULL: it has logged none */
 };

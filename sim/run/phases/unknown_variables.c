@@ -1,5 +1,6 @@
 #include "unknown_variables.h"
 
+#include "base/each.h"
 #include "base/text.h"
 #include "cluster/scripts.h"
 #include "journal/endpoints.h"
@@ -58,6 +59,14 @@ static enum variable_kind kind_of(const struct member *m, const char *name)
     return has_image ? VARIABLE_OF_SCRIPT : VARIABLE_MISSPELT;
 }
 
+static void add_variable(const struct member *m, const char *name, struct unknown_variables *alike)
+{
+    if (!text_is_among(name, alike->names.items, alike->names.count)) {
+        text_list_add(&alike->names, name, m->cluster->journal->mem);
+    }
+    alike->members |= bit(m->index);
+}
+
 static void add_logged(const struct member *m, struct unknown_variables by_kind[VARIABLE_KINDS])
 {
     struct journal *journal = m->cluster->journal;
@@ -69,14 +78,9 @@ static void add_logged(const struct member *m, struct unknown_variables by_kind[
         }
         struct slice assignment = slice_from(line, (size_t)at);
         const char *name = journal_value(journal, slice_cut(&assignment, '='));
-        if (is_emptied_setting(journal->mem, name, assignment)) {
-            continue;
+        if (!is_emptied_setting(journal->mem, name, assignment)) {
+            add_variable(m, name, &by_kind[kind_of(m, name)]);
         }
-        struct unknown_variables *alike = &by_kind[kind_of(m, name)];
-        if (!text_is_among(name, alike->names.items, alike->names.count)) {
-            text_list_add(&alike->names, name, journal->mem);
-        }
-        alike->members |= bit(m->index);
     }
 }
 
@@ -100,8 +104,13 @@ void report_unknown_variables(const struct timeline *t)
     struct journal *journal = t->journal;
     struct unknown_variables by_kind[VARIABLE_KINDS] = {0};
     for (const struct member *m = t->members; m < t->members + t->member_count; m++) {
-        if (m->view->running) {
-            add_logged(m, by_kind);
+        if (!m->view->running) {
+            continue;
+        }
+        const struct text_list mistyped = member_mistyped_variables(m);
+        add_logged(m, by_kind);
+        ARRAY_EACH (name, mistyped) {
+            add_variable(m, *name, &by_kind[VARIABLE_MISSPELT]);
         }
     }
     const bool has_chart = pods_have_chart(&journal->options.apps.member);

@@ -48,8 +48,9 @@ const char *settings_intended_flag(struct mem *mem, const char *variable)
 {
     const char *whole = spelled_as_flag(mem, variable);
     const char *dash = strchr(whole, '-');
-    if (dash == NULL) {
-        return NULL;
+    const char *exact = etcd_setting_of_mistyped(variable, mem);
+    if (dash == NULL || exact != NULL) {
+        return exact;
     }
     if (resembles_etcd(slice_of(whole, (size_t)(dash - whole)))) {
         return etcd_setting_nearest(dash + 1);
@@ -145,7 +146,8 @@ static void pass_file(struct settings *s, const char *path, size_t line, size_t 
         ARRAY_EACH (file, s->variable_files) {
             is_in_file |= file->path == variable->path && (named == NULL || named == file->path);
         }
-        if (is_in_file && slice_starts_with(slice_str(variable->name), "ETCD_")) {
+        if (is_in_file && (slice_starts_with(slice_str(variable->name), "ETCD_") ||
+                           etcd_setting_of_mistyped(variable->name, s->mem) != NULL)) {
             pass_on(s, i);
         }
     }

@@ -74,6 +74,12 @@ class Flaws(Case):
         self.assert_fails(on("n1", setting("ETCD_SNAPSHOT_CONUT=77"), RESTART), ALONE, "flaw/ignored-setting", "CONUT")
         self.once(on("n1", setting("ETCD_SNAPSHOT_COUNT=77"), setting("ETCD_RELEASE_CHANNEL=a"), RESTART), *ALONE)
 
+    def test_a_mistyped_prefix_is_a_flaw_if_the_setting_is_lost(self):
+        script = on("n1", setting("TCD_HEARTBEAT_INTERVAL=50"), setting("ECTD_NAME=other"), RESTART)
+        self.assert_fails(script, ALONE, "flaw/ignored-setting", "TCD_HEARTBEAT_INTERVAL, ECTD_NAME")
+        others = "ETCDCTL_DEBUG=true", "ETCD2_NAME=n2", "ETC_COLOR=red", "ECTD_NAME=n1"
+        self.once(on("n1", *map(setting, others), RESTART), *ALONE)
+
     def test_a_line_that_systemd_ignores_is_a_flaw(self):
         script = on("n1", drop_in("[Unit]\\nEnvironment=A=1"), "systemctl daemon-reload", RESTART)
         self.assert_fails(script, ALONE, "flaw/ignored-setting", "systemd ignores this")

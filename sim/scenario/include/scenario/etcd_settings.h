@@ -49,6 +49,9 @@ const char *etcd_setting_name(const char *flag);
 const struct etcd_setting *etcd_setting_of_key(const char *key, int version);
 /* Returns the setting whose name the text may be a misspelling of; NULL: none is near. */
 const char *etcd_setting_nearest(const char *text);
+/* For a variable such as TCD_NAME or ECTD_NAME, whose prefix is one edit from ETCD, returns the
+ * flag that follows it; otherwise NULL. ETCD1_NAME is no mistake, but a script's own variable. */
+const char *etcd_setting_of_mistyped(const char *variable, struct mem *mem);
 /* True if etcd reads the setting only when it creates or joins a cluster, so no state has it. */
 bool etcd_setting_is_for_one_start(const char *name);
 bool etcd_setting_exists(const struct etcd_setting *setting, int version);

@@ -63,5 +63,8 @@ const char *given_peers_explain(const struct cluster *cluster, uint64_t members)
 bool cluster_began_restored(const struct cluster *cluster);
 /* Returns the member whose machine has this address or name in DNS; SIZE_MAX: none. */
 size_t cluster_member_at(const struct cluster *cluster, const char *host);
+/* Returns the variables of its last start with a mistyped prefix, such as TCD_NAME, whose value it
+ * has not got in another way. etcd does not log these. */
+struct text_list member_mistyped_variables(const struct member *m);
 
 #endif

@@ -534,6 +534,7 @@ void run_go(struct run *run)
     if (run->journal->system->review_failures != NULL) {
         run->journal->system->review_failures(run->journal, run->platform);
     }
+    pod_losses_check(run);
     unmodified_check(run);
     lacks_check(run);
     omissions_check(run);

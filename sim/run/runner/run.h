@@ -119,6 +119,9 @@ void omissions_check(struct run *run);
 /* failed_members.c: to be called after all checkers. */
 void failed_members_exempt_steps(struct run *run);
 
+/* pod_losses.c: to be called once the failures have their known bugs. */
+void pod_losses_check(struct run *run);
+
 /* misses.c: adds a gap for each miss. In a whole recording one fault with an effect is enough. */
 void misses_add_gaps(struct run *run);
 

@@ -8,10 +8,10 @@ import subprocess
 import sys
 import unittest
 
-from chart_case import DELETION, ETCD, IDLE, KNOWN_PROMOTION, Case, container, hook, manifest
+from chart_case import DELETION, ETCD, IDLE, KNOWN_PROMOTION, Case, container, hook, manifest, mount
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import QUORATE, ROOT, STALLED, UNDECIDED, UNMET, UNSAFE
+from support.case import ABORTED, QUORATE, ROOT, STALLED, UNDECIDED, UNMET, UNSAFE
 
 RENDER = ROOT / "examples/charts/render"
 ROLLING = "timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s}}]"
@@ -150,6 +150,15 @@ class Patience(Case):
 
 
 class Controller(Case):
+    def test_a_panic_after_data_in_no_volume_is_lost_is_not_offered_as_a_hazard_of_etcd(self):
+        """With `existing`, the member starts with its old ID and an empty log."""
+        script = f"mkdir /own/ran || export ETCD_INITIAL_CLUSTER_STATE=existing; {ONE_OF_THREE}"
+        text = manifest(container(script, [mount("own", "/own")]), volumes=[{"name": "own", "emptyDir": {}}],
+                        replicas=3, stateful_set={"podManagementPolicy": "Parallel"})
+        said = self.check("leader: etcd-0\nsettle: none\ntimeline: [{at: 1s, crash: etcd-2, for: 1s}]\nuntil: 4s", text,
+                          "fingerprint: node/exit/tocommit", "is in no volume", replicas=3, code=ABORTED)
+        self.assertNotIn("lost-log-panics", said)
+
     def test_ordered_pods_wait_for_the_readiness_of_lower_ones(self):
         text = manifest(container(ONE_OF_THREE, readinessProbe=HEALTH), replicas=3)
         self.check(IDLE, text, "etcd-1 is not created until etcd-0 is ready", replicas=3, code=STALLED)

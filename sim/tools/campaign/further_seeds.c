@@ -26,9 +26,7 @@ static void add_run(struct campaign *c, size_t index)
         const uint64_t turn = c->parts.items[index].further_seeds++;
         run.seed = c->options.seed_last + turn * c->options.shards + c->options.shard;
     } while (repeats_are_planned(c, run));
-    *ARRAY_PUSH(c->mem, c->repeats) = run;
-    c->further_seeds++;
-    c->total++;
+    repeats_add_further_seed(c, run);
 }
 
 bool further_seeds_add(struct campaign *c)

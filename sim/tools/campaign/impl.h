@@ -639,8 +639,17 @@ void repeats_add_open(struct campaign *c);
 void repeats_add_recorded(struct campaign *c);
 /* True if the run is an open failure or is resumed, so that the usual order leaves it out. */
 bool repeats_are_planned(const struct campaign *c, struct run_key run);
+/* Why the campaign has a run. */
+enum run_purpose {
+    PURPOSE_USUAL, /* one of its seeds, the seed of a recording, or a rerun */
+    PURPOSE_OPEN_FAILURE,
+    PURPOSE_FURTHER_SEED
+};
+enum run_purpose repeats_purpose(const struct campaign *c, struct run_key run);
+void repeats_add_further_seed(struct campaign *c, struct run_key run);
 /* Notes a resumed run, which had this number. Returns its new number. */
-uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run);
+uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run,
+                        enum run_purpose purpose);
 void repeats_note_pass(struct campaign *c, uint64_t number);
 /* Appends what the campaign has begun with, and how many reruns it has added. */
 void repeats_tell(const struct campaign *c, struct buf *out);

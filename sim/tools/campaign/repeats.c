@@ -18,22 +18,47 @@ bool repeats_are_planned(const struct campaign *c, struct run_key run)
     return c->planned.count > 0 && map_get(&c->planned, key_of(run)) != NULL;
 }
 
-static void plan_open_failure(struct campaign *c, struct run_key run)
+/* The value of a planned run is the address of its counter. */
+enum run_purpose repeats_purpose(const struct campaign *c, struct run_key run)
 {
-    /* The value tells these runs from other resumed ones. */
-    (void)map_put(&c->planned, key_of(run), &c->repeats);
+    const void *counter = c->planned.count > 0 ? map_get(&c->planned, key_of(run)) : NULL;
+    if (counter == &c->open_failures) {
+        return PURPOSE_OPEN_FAILURE;
+    }
+    return counter == &c->further_seeds ? PURPOSE_FURTHER_SEED : PURPOSE_USUAL;
+}
+
+static void plan(struct campaign *c, struct run_key run, void *counter)
+{
+    (void)map_put(&c->planned, key_of(run), counter);
     *ARRAY_PUSH(c->mem, c->repeats) = run;
-    c->open_failures++;
     c->total += run.seed - c->options.seed_first >= c->seeds;
 }
 
-uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run)
+static void plan_open_failure(struct campaign *c, struct run_key run)
+{
+    plan(c, run, &c->open_failures);
+    c->open_failures++;
+}
+
+void repeats_add_further_seed(struct campaign *c, struct run_key run)
+{
+    plan(c, run, &c->further_seeds);
+    c->further_seeds++;
+}
+
+uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run,
+                        enum run_purpose purpose)
 {
     if (number < REPEAT_NUMBER) {
-        (void)map_put(&c->planned, key_of(run), c);
+        (void)map_put(&c->planned, key_of(run), &c->resumed);
         return number;
     }
-    plan_open_failure(c, run);
+    switch (purpose) {
+    case PURPOSE_OPEN_FAILURE: plan_open_failure(c, run); break;
+    case PURPOSE_FURTHER_SEED: repeats_add_further_seed(c, run); break;
+    case PURPOSE_USUAL: plan(c, run, &c->resumed); break;
+    }
     return REPEAT_NUMBER + c->repeats_begun++;
 }
 
@@ -53,7 +78,7 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed, const char 
         if (!repeats_are_planned(c, run)) {
             plan_open_failure(c, run);
         }
-        if (map_get(&c->planned, key_of(run)) == &c->repeats) {
+        if (repeats_purpose(c, run) == PURPOSE_OPEN_FAILURE) {
             *ARRAY_PUSH(c->mem, c->failed_seeds) =
                 (struct failed_seed){run, text_copy(c->mem, identifier), false};
         }
@@ -113,8 +138,9 @@ void repeats_tell(const struct campaign *c, struct buf *out)
 {
     size_t failed = 0;
     resume_tell(c, out);
-    for (size_t i = 0; i < c->open_failures; i++) {
-        failed += has_failed(c, REPEAT_NUMBER + i);
+    for (size_t i = 0; i < c->repeats.count - c->reruns.count; i++) {
+        failed += repeats_purpose(c, c->repeats.items[i]) == PURPOSE_OPEN_FAILURE &&
+                  has_failed(c, REPEAT_NUMBER + i);
     }
     if (c->open_failures > 0) {
         buf_printf(out, "first repeated %zu run%s that had failed in %s: %zu failed again\n",

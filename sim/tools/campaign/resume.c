@@ -2,9 +2,9 @@
  * --resume can count it again without running it.
  *
  * A record has a hash of its rest, and then these with each run of zeros shortened: the number,
- * scenario and seed of the run, the time that the campaign had used, the worker's answer (job.c),
- * and for each failure the numbers of the table rows to which it points. Only the same build of
- * Quorate reads it. A record that does not fit is ignored, so its run is done again. */
+ * scenario, seed and purpose of the run, the time that the campaign had used, the worker's answer
+ * (job.c), and for each failure the numbers of the table rows to which it points. Only the same
+ * build of Quorate reads it. A record that does not fit is ignored, so its run is done again. */
 #include "base/hash.h"
 #include "base/probe.h"
 #include "base/text.h"
@@ -93,14 +93,16 @@ static void read_rows(struct reader *r, const struct rule **rule, struct bug_mat
 int resume_keep(struct campaign *c, uint64_t number, const struct run_result *o)
 {
     const struct resultdb_attempt attempt = attempt_of(c);
+    const struct run_key run = {.part = number_part(c, number), .seed = number_seed(c, number)};
     struct buf plain = {.mem = c->mem};
     struct buf record = {.mem = c->mem};
     if (o->answer.len == 0) {
         return 0;
     }
     buf_add_u64(&plain, number);
-    buf_add_u64(&plain, number_part(c, number));
-    buf_add_u64(&plain, number_seed(c, number));
+    buf_add_u64(&plain, run.part);
+    buf_add_u64(&plain, run.seed);
+    buf_add_u8(&plain, (uint8_t)repeats_purpose(c, run));
     buf_add_u64(&plain, (uint64_t)(campaign_clock_ns() - c->started_ns));
     buf_add_u64(&plain, o->answer.len);
     buf_add_slice(&plain, buf_slice(&o->answer));
@@ -147,12 +149,13 @@ static void restore(void *ctx, struct slice record)
     p.number = read_u64(&r);
     struct run_key run = {.part = read_u64(&r)};
     run.seed = read_u64(&r);
+    const enum run_purpose purpose = read_u8(&r);
     run.is_sample = run.seed - c->options.seed_first < c->seeds;
     int64_t used_ns = (int64_t)read_u64(&r);
     if (!r.failed && hash == hash64(plain.ptr, plain.len, 0) && run.part < c->parts.count &&
         !repeats_are_planned(c, run) && read_result(c, &r, &p.result)) {
         order_settle_sweep(c, run.part);
-        p.number = repeats_resume(c, p.number, run);
+        p.number = repeats_resume(c, p.number, run, purpose);
         c->resumed_ns = used_ns;
         campaign_count(c, &p);
     }

@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """What counts as tested when --time ends a campaign: time_limit.py QUORATE [TEST]"""
 
+import contextlib
 import pathlib
+import sqlite3
 import sys
 import unittest
 
@@ -31,8 +33,15 @@ class TimeLimit(BaseCase):
 
     def test_further_seeds_do_not_close_a_lasting_gap(self):
         file = self.write_scenario(ROUNDS + "reaches: [{if: number == 1, when: not running(n1)}]")
-        said = self.quorate(*CAMPAIGN, "4s", file, code=UNDECIDED)
-        self.assertIn("each of its 8 runs has a gap", said)
+        self.quorate("run", self.write_scenario("members: 1\nuntil: 1s", name="other"), "--db=r.db")
+        with contextlib.closing(sqlite3.connect("r.db")) as db:  # as if the campaign were killed after its last run
+            db.execute("CREATE TRIGGER keep BEFORE DELETE ON progress BEGIN SELECT raise(IGNORE); END")
+        for again in [], ["--resume"]:
+            said = self.quorate(*CAMPAIGN, "4s", file, "--db=r.db", *again, code=UNDECIDED)
+            self.assertIn("each of its 8 runs has a gap", said)
+            self.assertIn("the campaign added 7 runs", said)
+        self.assertIn("resumed after", said)
+        self.assertNotIn("had failed", said)
 
 
 unittest.main()

@@ -33,7 +33,7 @@ static void find_in_login(struct slice login, enum secrets_scope scope)
 {
     const ptrdiff_t colon = slice_find(login, ':');
     char name[80];
-    if (colon >= 0 && login.ptr[0] != '+') {
+    if (colon >= 0 && !slice_starts_with(login, "+")) {
         fmt(name, sizeof(name), "%.*s_PASSWORD", (int)MIN(colon, 60), (const char *)login.ptr);
         add(slice_str(name), slice_of(login.ptr, (size_t)colon + 1),
             slice_from(login, (size_t)colon + 1), scope);

@@ -1,5 +1,5 @@
-/* Gives the result those items of the original's `reaches` that its failing run still meets. Without
- * them, a changed program could pass the result in another situation. */
+/* Gives the result those items of the original's `reaches` that its failing run still meets.
+ * Without them, a changed program could pass the result in another situation. */
 #include "anchors.h"
 #include "base/assert.h"
 #include "base/text.h"

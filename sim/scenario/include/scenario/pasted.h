@@ -4,8 +4,9 @@
 
 #include "scenario/diagnostics.h"
 
-/* Reports the characters outside of comments that look like a space or like nothing. YAML takes them
- * for a part of a word, so that a pattern with one never matches. Returns true if there are any. */
+/* Reports the characters outside of comments that look like a space or like nothing. YAML takes
+ * them for a part of a word, so that a pattern with one never matches. Returns true if there are
+ * any. */
 bool pasted_report_invisible(struct slice text, struct diagnostics *m);
 /* For a text with a syntax error: reports those, code fences and dashes in place of `-`. */
 bool pasted_report_syntax(struct slice text, struct diagnostics *m);

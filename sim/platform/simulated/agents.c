@@ -84,12 +84,10 @@ static void take_frame(struct agent *agent, const struct frame *frame, struct sl
         begin(agent, frame, payload);
         return;
     }
-    switch (frame->kind) {
-    case FRAME_SPAWNED: event.kind = AGENT_SPAWNED; break;
-    case FRAME_CHILD_ENDED: event.kind = AGENT_CHILD_ENDED; break;
-    case FRAME_CHILD_WROTE: event.kind = AGENT_CHILD_WROTE; break;
-    case FRAME_INPUT_DISCARDED: event.kind = AGENT_INPUT_DISCARDED; break;
-    default: break;
+    if (frame->kind == FRAME_CHILD_WROTE) {
+        event.kind = AGENT_CHILD_WROTE;
+    } else if (frame->kind != FRAME_INPUT) {
+        event.kind = frame->kind == FRAME_SPAWNED ? AGENT_SPAWNED : AGENT_CHILD_ENDED;
     }
     tell(agent, event);
 }

@@ -1,6 +1,7 @@
 /* The user's programs, beside members of either kind. */
 #include <signal.h>
 
+#include "base/text.h"
 #include "impl.h"
 #include "platform/stand_in.h"
 #include "scenario/target.h"
@@ -69,6 +70,14 @@ static void on_failed(struct node *node, bool in_background, bool printed_traceb
 static void on_detached(struct node *node, int code, void *data)
 {
     report(data, node, (struct task_report){.kind = REPORT_CHILD_LEFT, .number = code});
+}
+
+static void on_missed_input(struct slice host, void *data)
+{
+    struct platform *platform = &((struct simulated *)data)->platform;
+    if (platform->host_of_missed_input == NULL) {
+        platform->host_of_missed_input = text_copy_slice(platform->mem, host);
+    }
 }
 
 static void on_stopped(struct node *node, int role, int code, void *data)
@@ -170,6 +179,7 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
                                            .crashed = on_crashed,
                                            .failed = on_failed,
                                            .detached = on_detached,
+                                           .missed_input = on_missed_input,
                                            .stopped = on_stopped,
                                            .asked = on_asked,
                                            .server_executed = on_server_executed,

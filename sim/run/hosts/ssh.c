@@ -9,7 +9,6 @@
 #include "cluster/scripts.h"
 #include "impl.h"
 #include "systemd/values.h"
-#include "timeline/instances.h"
 
 #define WITH_VALUE  "-B -b -c -D -E -e -F -I -i -J -L -l -m -O -o -p -Q -R -S -W -w"
 #define SECONDS_MAX 86400
@@ -114,22 +113,6 @@ static const char *request_of(struct program *p, const struct login *login,
     return buf_cstr(&text);
 }
 
-static void on_session_event(struct agent *agent, const struct agent_event *event)
-{
-    struct host *host = agent->data;
-    if (event->kind != AGENT_INPUT_DISCARDED) {
-        return;
-    }
-    const char *text = text_printf(
-        host->journal->mem,
-        "`ssh %s` has taken the rest of an input that the script was reading, and its command has "
-        "not used it, so a loop or a script from that input has ended early; pass -n to ssh",
-        app_shown(host->hosts->timeline,
-                  slice_str(words_join(host->mem, agent->command.args + 1))));
-    journal_add_caveat(host->journal, CAVEAT_DISCARDED_INPUT, text, 1);
-    agent_exit(agent, event->number);
-}
-
 void run_ssh(struct program *p)
 {
     struct login login = {0};
@@ -157,8 +140,6 @@ void run_ssh(struct program *p)
     const struct machine *server = find_machine(p, session.host, &session.address);
     if (server != NULL) {
         session.line = request_of(p, &login, server);
-        p->agent->heard = on_session_event;
-        p->agent->data = p->host;
         agent_connect(p->agent, &session);
     }
 }

@@ -1,6 +1,7 @@
 /* The attempts of a runbook, and the steps that wait for its commands. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/text.h"
 #include "cluster/states.h"
 #include "impl.h"
 #include "timeline/instances.h"
@@ -226,6 +227,19 @@ void runbook_attach(struct timeline *t)
     t->runbook_delegate = &delegate;
 }
 
+static void note_missed_input(struct timeline *t)
+{
+    const char *host = t->platform->host_of_missed_input;
+    if (host != NULL) {
+        const char *text = text_printf(t->journal->mem,
+                                       "an ssh to %s has taken lines of an input that the script "
+                                       "read afterwards, so a loop or "
+                                       "a shell has missed them; pass -n to ssh",
+                                       app_shown(t, slice_str(host)));
+        journal_add_caveat(t->journal, CAVEAT_DISCARDED_INPUT, text, 1);
+    }
+}
+
 void runbook_end(struct timeline *t)
 {
     if (t->runbook == NULL) {
@@ -241,6 +255,7 @@ void runbook_end(struct timeline *t)
         row->detail = *tail != '\0' ? tail : NULL;
     } else {
         waits_note_leftover(t->runbook);
+        note_missed_input(t);
     }
     for (size_t i = 0; i < t->s->step_count; i++) {
         const struct runbook_action *a = waiting_action(t, i);

@@ -104,15 +104,18 @@ class Flaws(Case):
     def test_ssh_must_not_discard_the_rest_of_an_input_that_the_script_reads(self):
         loop = "while read -r name; do ssh %s n1 touch /etc/$name; done"
         for script in ("printf 'a\\nb\\n' | " + loop, "printf 'a\\nb\\n' >names; " + loop + " <names",
+                       "{ echo a; echo b; sleep 5; } | " + loop, "printf 'a\\nb\\n' | " + loop.replace("n1", "-tt n1"),
                        "printf 'ssh %s n1 touch /etc/a\\nssh n1 touch /etc/b\\n' | bash"):
-            self.assert_fails(script % "", [ONE], "flaw/discarded-input", "`ssh n1 touch /etc/a` has taken the rest")
+            self.assert_fails(script % "", [ONE], "flaw/discarded-input", "ssh to n1 has taken")
             self.once(script % "-n", ONE)
 
     def test_ssh_may_get_an_input_that_nothing_else_needs(self):
         self.once("echo unused | ssh n1 touch /etc/a\n"
                   "printf 'b\\n\\n' | while read -r name; do ssh n1 touch /etc/$name; done\n"
                   "printf 'c\\ntext\\n' | { read -r name; ssh n1 \"cat >/etc/$name\"; }\n"
-                  "yes | { read -r _; ssh n1 touch /etc/d; }", ONE)
+                  "printf 'e\\nf\\n' | while read -r name; do ssh n1 touch /etc/$name && ssh n1 true && break; done\n"
+                  "printf 'ssh n1 touch /etc/g\\n# the end\\n' | bash\n"
+                  "yes | { read -r _; ssh n1 touch /etc/d; read -r _; }", ONE)
 
 
 class Gaps(Case):

@@ -27,11 +27,7 @@ struct agent_event {
         AGENT_SPAWNED,     /* `process` is the child that the oldest open agent_spawn has made */
         AGENT_CHILD_ENDED, /* `process` has ended; `number` is its code, or minus a signal */
         AGENT_CHILD_WROTE, /* `process` or one of its children has printed `text` */
-        /* The session of agent_connect has ended with the code `number`, and the agent waits for
-         * agent_exit. Another process had begun to read the agent's input. The session has taken
-         * all the rest of it, and its command has read none. */
-        AGENT_INPUT_DISCARDED,
-        AGENT_GONE /* it has exited, was killed or has executed another program */
+        AGENT_GONE         /* it has exited, was killed or has executed another program */
     } kind;
     int number;
     int process;

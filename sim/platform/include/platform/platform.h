@@ -257,6 +257,9 @@ struct platform {
     struct driver_record *driver_record; /* NULL: the run has no such driver */
     bool is_application_trouble;         /* an external program has met the limit, and no member */
     struct kernel_refusals refusals;
+    /* ssh has sent text to this host from an input that another process read afterwards; NULL: that
+     * has not happened. */
+    const char *host_of_missed_input;
     /* With these, applications use TLS, and on real processes all clients; NULL: none does. */
     struct tls_files client_files;
     struct program_watch *watch;     /* NULL: none */

@@ -62,8 +62,7 @@ int child_wait(int process, int options, int *code);
 _Noreturn void process_exit(int code);
 
 /* session.c */
-/* Exits as ssh does. It returns the exit code instead if there is an AGENT_INPUT_DISCARDED. */
-int session_connect(const struct frame *frame, const char *payload);
+_Noreturn void session_connect(const struct frame *frame, const char *payload);
 _Noreturn void session_serve(int socket, struct command *shell);
 
 #endif

@@ -177,9 +177,7 @@ static void obey(void)
     case FRAME_SPAWN: spawn(&frame); break;
     case FRAME_KILL: (void)CALL(kill, frame.process, frame.number); break;
     case FRAME_SERVE: serve(&frame); break;
-    case FRAME_CONNECT:
-        report(FRAME_INPUT_DISCARDED, session_connect(&frame, payload), 0, 0);
-        break;
+    case FRAME_CONNECT: session_connect(&frame, payload);
     default: break;
     }
 }

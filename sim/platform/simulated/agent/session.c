@@ -22,8 +22,10 @@ struct pump {
     int from; /* -1: the input has ended */
     int to;
     bool is_to_socket;
-    bool has_read_text; /* more than white space */
+    bool is_in_comment;
+    bool has_read_text; /* more than white space and comments */
     bool has_read_end;
+    size_t read_bytes;
     size_t sent;
     size_t len;
     char bytes[PIECE_BYTES];
@@ -45,6 +47,17 @@ static struct pollfd pump_awaited(void)
                                                   : (struct pollfd){pump.from, POLLIN, 0};
 }
 
+static void pump_note_read(void)
+{
+    pump.has_read_end = pump.len == 0;
+    pump.read_bytes += pump.len;
+    for (size_t i = 0; i < pump.len && !pump.has_read_text; i++) {
+        const unsigned char c = (unsigned char)pump.bytes[i];
+        pump.is_in_comment = c == '#' || (pump.is_in_comment && c != '\n');
+        pump.has_read_text = c > ' ' && !pump.is_in_comment;
+    }
+}
+
 static void pump_advance(void)
 {
     const char *unsent = pump.bytes + pump.sent;
@@ -54,10 +67,7 @@ static void pump_advance(void)
         done = CALL(read, pump.from, pump.bytes, sizeof(pump.bytes));
         pump.sent = 0;
         pump.len = done > 0 ? (size_t)done : 0;
-        pump.has_read_end = done == 0;
-        for (size_t i = 0; i < pump.len && !pump.has_read_text; i++) {
-            pump.has_read_text = (unsigned char)pump.bytes[i] > ' ';
-        }
+        pump_note_read();
     } else {
         done = pump.is_to_socket ? CALL(sendto, pump.to, unsent, left, MSG_DONTWAIT)
                                  : CALL(write, pump.to, unsent, left);
@@ -66,12 +76,6 @@ static void pump_advance(void)
     if (done <= 0 && done != -EAGAIN) {
         pump_end();
     }
-}
-
-/* True if any process has read from this pipe, or from this open file. */
-static bool was_read(int fd)
-{
-    return CALL(ioctl, fd, AGENT_PIPE_WAS_READ) > 0 || CALL(lseek, fd, 0, SEEK_CUR) > 0;
 }
 
 static void block_broken_pipes(void)
@@ -141,14 +145,21 @@ static _Noreturn void fail_to_connect(const struct frame_session *session, const
             (const char *[]){"ssh: connect to host ", host, " port ", port, ": ", why, NULL});
 }
 
-int session_connect(const struct frame *frame, const char *payload)
+/* An endless input, such as that of `yes`, has more for the next reader. */
+static void mark_drained_input(const char *host)
+{
+    if (pump.has_read_text && (pump.has_read_end || pump.read_bytes < PIECE_BYTES)) {
+        (void)CALL(ioctl, 0, AGENT_FORWARD_INPUT, host);
+    }
+}
+
+_Noreturn void session_connect(const struct frame *frame, const char *payload)
 {
     struct frame_session session;
     memcpy(&session, payload, sizeof(session));
     const char *host = payload + sizeof(session);
     const char *log_path = host + text_length(host) + 1;
     const char *line = log_path + text_length(log_path) + 1;
-    const bool shares_input = !session.has_no_input && was_read(0);
     int socket = socket_open(SOCK_NONBLOCK);
     block_broken_pipes();
     if (*log_path != '\0') {
@@ -170,6 +181,7 @@ int session_connect(const struct frame *frame, const char *payload)
     bool is_open = frame_send(socket, next, line);
     pump.to = socket;
     pump.is_to_socket = true;
+    (void)CALL(ioctl, 0, AGENT_FORWARD_INPUT, NULL);
     if (session.has_no_input) {
         pump_end();
     }
@@ -187,11 +199,8 @@ int session_connect(const struct frame *frame, const char *payload)
             if (session.has_terminal && !session.is_quiet) {
                 complain((const char *[]){"Connection to ", host, " closed.\r", NULL});
             }
-            const int code = next.number >= 0 ? next.number : SSH_FAILED;
-            if (shares_input && pump.has_read_text && pump.has_read_end && next.process == 0) {
-                return code;
-            }
-            process_exit(code);
+            mark_drained_input(host);
+            process_exit(next.number >= 0 ? next.number : SSH_FAILED);
         }
         is_open = is_open && (write_all(next.number, received, next.len) || next.number != 1);
     }
@@ -223,9 +232,8 @@ static void open_terminal(int ours[3], int theirs[3])
     }
 }
 
-/* Returns the child's ID, and sets `ours` to the other ends of its standard files. Sets *input to a
- * file for was_read, which stays open when the input ends; to -1 with a terminal. */
-static int start_shell(struct command *shell, bool has_terminal, int ours[3], int *input)
+/* Returns the child's ID, and sets `ours` to the other ends of its standard files. */
+static int start_shell(struct command *shell, bool has_terminal, int ours[3])
 {
     int theirs[3];
     (has_terminal ? open_terminal : open_pipes)(ours, theirs);
@@ -240,8 +248,7 @@ static int start_shell(struct command *shell, bool has_terminal, int ours[3], in
         complain((const char *[]){shell->path, ": cannot be executed in ", shell->directory, NULL});
         process_exit(1);
     }
-    *input = has_terminal ? -1 : theirs[0];
-    for (int fd = has_terminal ? 0 : 1; fd < 3; fd++) {
+    for (int fd = 0; fd < 3; fd++) {
         (void)CALL(close, theirs[fd]);
     }
     (void)CALL(fcntl, ours[0], F_SETFL, O_NONBLOCK);
@@ -254,7 +261,6 @@ _Noreturn void session_serve(int socket, struct command *shell)
 {
     struct frame line = {0};
     int files[3];
-    int input = -1;
     int code = 0;
     block_broken_pipes();
     if (!frame_receive(socket, &line, received) || line.kind != FRAME_LINE) {
@@ -264,7 +270,7 @@ _Noreturn void session_serve(int socket, struct command *shell)
         process_exit(0);
     }
     const int exits = line.number != 0 ? children_watch() : -1;
-    const int child = start_shell(shell, line.number != 0, files, &input);
+    const int child = start_shell(shell, line.number != 0, files);
     pump.from = socket;
     pump.to = files[0];
     while (files[1] >= 0 || files[2] >= 0) {
@@ -297,8 +303,7 @@ _Noreturn void session_serve(int socket, struct command *shell)
             pump_advance();
         }
     }
-    const struct frame end = {.kind = FRAME_EXIT, .number = code, .process = was_read(input)};
-    (void)frame_send(socket, end, NULL);
+    (void)frame_send(socket, (struct frame){.kind = FRAME_EXIT, .number = code}, NULL);
     /* To close a socket with unread input would reset it, and lose the exit code. */
     (void)CALL(shutdown, socket, SHUT_WR);
     while (CALL(read, socket, received, PIECE_BYTES) > 0) {

@@ -207,7 +207,8 @@ void printing_add(struct native *native, enum env_output to, struct slice text);
 /* Ends the lines that the program has left unfinished at its exit. */
 void printing_end(struct native *native);
 
-/* reports.c: receives STUB_REPORT, STUB_ENDED, STUB_CHILD_FAILED and STUB_DETACHED. */
+/* reports.c: receives STUB_REPORT, STUB_ENDED, STUB_CHILD_FAILED, STUB_DETACHED and
+ * STUB_INPUT_MISSED. */
 void reports_receive(struct native *native, const struct stub_message *message);
 
 /* sockets.c */

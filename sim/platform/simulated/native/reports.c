@@ -102,6 +102,10 @@ void reports_receive(struct native *native, const struct stub_message *message)
                         (int)message->args[0], options->data);
     } else if (message->kind == STUB_DETACHED && options->detached != NULL) {
         options->detached(native->node, (int)message->args[0], options->data);
+    } else if (message->kind == STUB_INPUT_MISSED) {
+        if (options->missed_input != NULL) {
+            options->missed_input(slice_of(message->payload, message->len), options->data);
+        }
     } else if (options->stopped != NULL && message->len == 0) {
         options->stopped(native->node, (int)message->args[1], (int)message->args[0], options->data);
     } else if (options->crashed != NULL && message->len == sizeof(struct stub_crash)) {

@@ -102,7 +102,8 @@ static void empty_outbox(struct native *native)
         } else if (message->kind == STUB_PRINT) {
             printing_add(native, message->args[0] == 1 ? ENV_STDOUT : ENV_STDERR, payload);
         } else if (message->kind == STUB_REPORT || message->kind == STUB_ENDED ||
-                   message->kind == STUB_CHILD_FAILED || message->kind == STUB_DETACHED) {
+                   message->kind == STUB_CHILD_FAILED || message->kind == STUB_DETACHED ||
+                   message->kind == STUB_INPUT_MISSED) {
             reports_receive(native, message);
         } else if (message->kind == STUB_STDIN) {
             give_input(native, message);

@@ -297,6 +297,29 @@ bool file_allows(const struct file *file, bool writes)
            (file->flags & O_ACCMODE) != (writes ? O_RDONLY : O_WRONLY);
 }
 
+static char drained_to[64]; /* the machine of the last AGENT_FORWARD_INPUT */
+
+static long forward_input(struct file *file, const char *machine)
+{
+    file->forwarder = current->process->id;
+    if (machine != NULL) {
+        const size_t len = MIN(strlen(machine), sizeof(drained_to) - 1);
+        memcpy(drained_to, machine, len);
+        drained_to[len] = '\0';
+        file->was_drained = true;
+    }
+    return 0;
+}
+
+static void note_read(struct file *file)
+{
+    if (file->was_drained && file->forwarder != current->process->id) {
+        const size_t len = strlen(drained_to);
+        memcpy(mail_post(STUB_INPUT_MISSED, len)->payload, drained_to, len);
+        file->was_drained = false;
+    }
+}
+
 static long transfer(long fd, bool writes, const struct iovec *parts, int count)
 {
     struct file *file = file_of_call(fd);
@@ -310,6 +333,9 @@ static long transfer(long fd, bool writes, const struct iovec *parts, int count)
         if (parts[i].iov_len > INT64_MAX) {
             return -EINVAL;
         }
+    }
+    if (!writes) {
+        note_read(file);
     }
     long result = (writes ? file->ops->write : file->ops->read)(file, parts, count);
     if (writes && result > 0 && (fd == 1 || fd == 2)) {
@@ -440,7 +466,7 @@ static long control_device(long fd, uint32_t request, int *arg)
         }
         *arg = (int)file->ops->unread(file);
         return 0;
-    case AGENT_PIPE_WAS_READ: return pipe_was_read(file);
+    case AGENT_FORWARD_INPUT: return forward_input(file, (const char *)arg);
     case FIOSETOWN:
     case SIOCSPGRP: return file->type == S_IFSOCK ? set_owner(file, *arg) : -ENOTTY;
     case FIOCLEX: return control(fd, F_SETFD, FD_CLOEXEC);

@@ -154,8 +154,6 @@ long pipes_call(long number, const long *args);
 long pipe_open_named(uint64_t inode, int flags);
 /* Opens the pipe of a file once more, as a path such as /dev/stdin does. */
 long pipe_open_again(const struct file *file, int flags);
-/* True if the file is a pipe from which any process has read. */
-bool pipe_was_read(const struct file *file);
 /* Carries out F_SETPIPE_SZ or F_GETPIPE_SZ. */
 long pipe_resize(struct file *file, bool sets, uint32_t size);
 

@@ -21,7 +21,6 @@ static struct pipe {
     size_t packet_len;  /* of the first packet, with O_DIRECT; else 0 */
     uint32_t open[2];   /* files of each side */
     uint32_t opened[2]; /* including those that are closed */
-    bool was_read;
 } pipes[STUB_FILES_MAX];
 static struct pipe *pipes_end = pipes;
 
@@ -72,7 +71,6 @@ static long pipe_read(struct file *file, const struct iovec *parts, int count)
         tell(pipe, WRITERS, file_got_room);
     }
     queue_drop(&pipe->unread, (size_t)len);
-    pipe->was_read |= len > 0;
     return len;
 }
 
@@ -206,11 +204,6 @@ long pipe_open_again(const struct file *file, int flags)
     ends[end->index].missed = 0;
     file_release(end);
     return fd;
-}
-
-bool pipe_was_read(const struct file *file)
-{
-    return file->ops == &ops && ((const struct pipe *)file->data)->was_read;
 }
 
 long pipe_resize(struct file *file, bool sets, uint32_t size)

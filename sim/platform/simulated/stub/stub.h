@@ -153,6 +153,8 @@ struct file {
     uint8_t write_hint; /* of F_SET_RW_HINT */
     bool is_memory;     /* memfd_create has made it */
     bool is_on_disk;    /* when it was opened */
+    bool was_drained;   /* by `forwarder` */
+    uint32_t forwarder; /* the last process that has used AGENT_FORWARD_INPUT */
     uint64_t changes_signaled;
     void *data; /* for the owner of `ops` */
 };

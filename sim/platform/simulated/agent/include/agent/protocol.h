@@ -11,7 +11,10 @@
 #define AGENT_SERVER_PORT     22
 #define AGENT_SPAWN_FAILED    203
 #define AGENT_SET_SANDBOX     0x51530000 /* an option of prctl that only the simulator has */
-#define AGENT_PIPE_WAS_READ   0x51530001 /* likewise a request of ioctl, which returns 1 or 0 */
+/* A request of ioctl that only the simulator has. The caller forwards this input to another
+ * machine. With the name of that machine instead of NULL, it has taken text that another reader
+ * would miss. */
+#define AGENT_FORWARD_INPUT 0x51530001
 
 /* The payload of a command is its directory, its path, `number` arguments and its variables. Each
  * ends in a NUL. */
@@ -22,9 +25,7 @@ enum frame_kind {
     FRAME_SPAWNED,
     FRAME_CHILD_ENDED,
     FRAME_CHILD_WROTE,
-    FRAME_INPUT_DISCARDED,
-    /* To the agent. The first two also go from the server of a session to its client; `process` of
-     * that FRAME_EXIT is 1 if the command has read from its input. */
+    /* To the agent. The first two also go from the server of a session to its client. */
     FRAME_PRINT, /* to the descriptor `number` */
     FRAME_EXIT,
     FRAME_EXEC,

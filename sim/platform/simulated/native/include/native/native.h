@@ -142,6 +142,7 @@ struct native_options {
     void (*failed)(struct node *node, bool in_background, bool printed_traceback, int code,
                    void *data);
     void (*detached)(struct node *node, int code, void *data); /* see STUB_DETACHED */
+    void (*missed_input)(struct slice host, void *data);       /* see STUB_INPUT_MISSED */
     void (*stopped)(struct node *node, int role, int code, void *data);
     /* Gets the body of a POST to port 61379 of the name server's address, each millisecond until it
      * returns a status of HTTP in place of 0. *ticket is 0 at first. NULL: that port is closed. */

@@ -74,6 +74,9 @@ enum stub_kind {
     STUB_CHILD_FAILED,
     /* The exit code of a hook's first process. Others still run, but have closed its output. */
     STUB_DETACHED,
+    /* A process reads an input from which ssh has taken text. The payload is the host of that ssh.
+     */
+    STUB_INPUT_MISSED,
     /* The lengths of a label, a client's random and a secret of TLS, which are the payload. */
     STUB_SECRET,
     /* With shares_sockets, for each UDP socket: its port, or 0 for an ephemeral one. A claim is

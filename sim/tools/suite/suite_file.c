@@ -309,23 +309,42 @@ static void read_scenarios(struct reading *r, struct suite_entry *e, const struc
     }
 }
 
-static bool has_pipeline(struct slice line)
+/* True if the line ends with a pipe into tee, outside of quotes, and does more than write a text.
+ */
+static bool ends_in_tee(struct slice line)
 {
+    struct slice rest = line;
+    const struct slice first = text_word(&rest);
+    char quote = '\0';
+    bool is_tee = false;
     for (size_t i = 0; i < line.len; i++) {
-        const bool is_double = i + 1 < line.len && line.ptr[i] == '|' && line.ptr[i + 1] == '|';
-        if (line.ptr[i] == '|' && !is_double) {
-            return true;
+        const char c = (char)line.ptr[i];
+        const bool is_redirection = i > 0 && line.ptr[i - 1] == '>';
+        if (quote != '\0') {
+            quote = c == quote ? '\0' : quote;
+        } else if (c == '\'' || c == '"') {
+            quote = c;
+        } else if (c == '|' || c == ';' || (c == '&' && !is_redirection)) {
+            rest = slice_from(line, i + 1);
+            is_tee = c == '|' && slice_eq_str(text_word(&rest), "tee");
         }
-        i += is_double ? 1 : 0;
     }
-    return false;
+    const bool is_plain_text = slice_eq_str(first, "echo") || slice_eq_str(first, "printf");
+    return is_tee && !(is_plain_text && slice_find(line, ';') < 0 && text_find(line, "&&") < 0);
 }
 
-/* With sh, tests that fail before `| tee` would pass, and Debian 12's sh has no pipefail. */
-static const char *const *with_pipefail(const char *script, struct mem *mem)
+/* The exit code of a pipeline in sh is that of its last command, so such a test could not fail. */
+static void refuse_tee(struct reading *r, const char *key, const struct tree *t)
 {
-    const char *const words[] = {"bash", "--posix", "-o", "pipefail", "-c", script, NULL};
-    return memcpy(mem_alloc(mem, sizeof(words)), words, sizeof(words));
+    for (struct slice rest = slice_str(t->text); rest.len > 0;) {
+        if (ends_in_tee(text_line(&rest))) {
+            diagnostic_add(r->errors, t->at,
+                           "`| tee` hides the exit code of the command before it; remove it, or "
+                           "write `%s: [bash, -eo, pipefail, -c, LINE]`",
+                           key);
+            return;
+        }
+    }
 }
 
 static void read_command(struct reading *r, struct suite_entry *e, const char *key,
@@ -339,9 +358,8 @@ static void read_command(struct reading *r, struct suite_entry *e, const char *k
         struct buf script = {.mem = r->mem};
         buf_add_str(&script, slice_find(line, '\n') >= 0 ? "set -e; " : "");
         buf_add_slice(&script, line);
-        e->command = !e->is_runbook && has_pipeline(line)
-                         ? with_pipefail(buf_cstr(&script), r->mem)
-                         : app_line_arguments(buf_cstr(&script), r->mem);
+        e->command = app_line_arguments(buf_cstr(&script), r->mem);
+        refuse_tee(r, key, t);
         return;
     }
     const char **words = mem_zalloc(r->mem, t->count + 1, sizeof(*words));

@@ -269,9 +269,13 @@ class Settings(Case):
         self.assertRegex(command, r"sim:etcd --flag snapshot-count=500 --flag max-wals=4 --flag \S*simple\S*ttl=5m\S*( --seed 1)?$")
         self.shell(command, UNMET)
 
-    def test_a_command_fails_if_any_part_of_its_pipeline_does(self):
-        self.write("quorate.yaml", "scenarios: controlled\ntests:\n  bad: {command: '(etcdctl put a b; false) | tee log'}\n"
-                                   "  good: {command: 'etcdctl put a b | tee log'}\n")
+    def test_a_command_must_not_hide_its_exit_code_behind_tee(self):
+        failing = "(etcdctl put a b; false) 2>&1 | tee log"
+        for test in f"scenarios: controlled, command: '{failing}'", 'runbook: "sh r.sh | tee -a log\\necho done"':
+            self.write("quorate.yaml", f"on: sim:etcd\ntests: {{t: {{{test}}}}}")
+            self.assertIn("hides the exit code", self.shell("quorate test", INVALID))
+        self.write("quorate.yaml", f"scenarios: controlled\ntests:\n  bad: {{command: [bash, -eo, pipefail, -c, '{failing}']}}\n"
+                                   '  good: {command: "echo a | tee file\\netcdctl put a \'| tee b\'\\netcdctl get a | tee log | grep b"}\n')
         self.assertEqual(self.verdicts(code=UNMET), {"bad": "unmet", "good": "pass"})
 
     def test_tests_of_one_scenario_keep_their_own_open_failures(self):

@@ -15,6 +15,16 @@ static bool is_store(const struct timeline *t)
     return (t->journal->system->lacks & NEEDS_ETCD_API) != 0;
 }
 
+static bool has_asked_for_lease(const struct timeline *t)
+{
+    ARRAY_EACH (call, t->journal->calls.calls) {
+        if (call->method == METHOD_LEASE_GRANT) {
+            return true;
+        }
+    }
+    return journal_has_applications(t->journal);
+}
+
 /* True if the error depends on the health of the cluster or on time, and not only on its data. A
  * driver does not tell the difference. */
 static bool is_passing_error(const struct timeline *t, struct slice error)
@@ -23,54 +33,71 @@ static bool is_passing_error(const struct timeline *t, struct slice error)
         ERR_ETCD_UNHEALTHY,   ERR_ETCD_NOT_ENOUGH_STARTED, ERR_ETCD_LEARNER_NOT_READY,
         ERR_ETCD_LEARNER_RPC, ERR_ETCD_NOT_LEADER,         ERR_ETCD_BAD_TRANSFEREE,
         ERR_ETCD_NOT_CAPABLE, ERR_ETCD_TOO_MANY,           ERR_ETCD_NO_SPACE,
-        ERR_ETCD_CORRUPT,     ERR_ETCD_LEASE_NOT_FOUND,    ERR_ETCD_AUTH_TOKEN,
-        ERR_ETCD_COMPACTED,   ERR_ETCD_FUTURE_REV};
+        ERR_ETCD_CORRUPT,     ERR_ETCD_AUTH_TOKEN,         ERR_ETCD_COMPACTED,
+        ERR_ETCD_FUTURE_REV};
     for (size_t i = 0; i < COUNT(errors); i++) {
         if (text_find(error, err_text(errors[i])) >= 0) {
             return true;
         }
     }
+    if (text_find(error, err_text(ERR_ETCD_LEASE_NOT_FOUND)) >= 0) {
+        return has_asked_for_lease(t);
+    }
     return text_find(error, "revision of auth store is old") >= 0 || is_store(t);
 }
 
-/* True if a random fault has begun. On a store, a scripted fault counts too, because stores refuse
- * requests during an outage, where etcd times out. */
-static bool has_unplanned_fault(const struct timeline *t)
+/* Returns when the first random fault began; INT64_MAX: none has. On a store, a scripted fault
+ * counts too, because stores refuse requests during an outage, where etcd times out. */
+static int64_t first_unplanned_fault_ns(const struct timeline *t)
 {
+    int64_t first_ns = INT64_MAX;
     ARRAY_EACH (fault, t->journal->faults) {
         if (fault_harms(fault) &&
             (is_store(t) || fault->step == 0 || t->s->steps[fault->step - 1].drawn)) {
+            first_ns = MIN(first_ns, fault->from_ns);
+        }
+    }
+    return first_ns;
+}
+
+/* True if a random fault may have kept the command from its effect. */
+static bool has_failed_by_chance(const struct timeline *t, const struct op *op)
+{
+    const int64_t fault_ns = first_unplanned_fault_ns(t);
+    if (op->return_ns == NEVER_NS) {
+        return fault_ns != INT64_MAX;
+    }
+    return op->outcome != LOAD_OK && op->return_ns >= fault_ns &&
+           ((op->outcome == LOAD_UNKNOWN && !op->partly_refused) ||
+            is_passing_error(t, slice_str(op->result)));
+}
+
+/* True if chance may have left other data than the written steps make: through a random command, a
+ * damaged disk, or an earlier command that has failed by chance. */
+static bool has_unplanned_data(const struct timeline *t, const struct step_state *st)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const struct step *step = &t->s->steps[i];
+        const struct step_record *record = t->steps[i].record;
+        const bool is_command = step->action.kind == ACTION_CTL;
+        if (record->firings == 0 || i == st->index) {
+            continue;
+        }
+        if (step->drawn && (is_command || (action_effects(&step->action) & DAMAGES_DATA) != 0)) {
+            return true;
+        }
+        if (is_command && !step_expects_failure(step) && record->op != SIZE_MAX &&
+            has_failed_by_chance(t, &t->journal->ops.items[record->op])) {
             return true;
         }
     }
     return false;
 }
 
-/* True if chance may have left other data than the written steps make: through a random command, a
- * damaged disk, or an earlier command that has not succeeded under a random fault. */
-static bool has_unplanned_data(const struct timeline *t, const struct step_state *st)
-{
-    bool has_failed_command = false;
-    for (size_t i = 0; i < t->s->step_count; i++) {
-        const struct step *step = &t->s->steps[i];
-        const struct step_record *record = t->steps[i].record;
-        const bool is_command = step->action.kind == ACTION_CTL;
-        if (record->firings == 0) {
-            continue;
-        }
-        if (step->drawn && (is_command || (action_effects(&step->action) & DAMAGES_DATA) != 0)) {
-            return true;
-        }
-        has_failed_command |= is_command && i != st->index && !step_expects_failure(step) &&
-                              record->op != SIZE_MAX &&
-                              t->journal->ops.items[record->op].outcome != LOAD_OK;
-    }
-    return has_failed_command && has_unplanned_fault(t);
-}
-
 static bool is_explained(const struct timeline *t, const struct step_state *st, struct slice error)
 {
-    return has_unplanned_data(t, st) || (is_passing_error(t, error) && has_unplanned_fault(t));
+    return has_unplanned_data(t, st) ||
+           (is_passing_error(t, error) && first_unplanned_fault_ns(t) != INT64_MAX);
 }
 
 /* True if an earlier attempt of the call may have had its effect. */
@@ -133,21 +160,39 @@ static const char *refusal_of(struct timeline *t, const struct step_state *st, c
     return is_refused && !is_explained(t, st, slice_str(error)) ? error : NULL;
 }
 
-/* True for `txn` if its comparison was false, and it has requests only for the other case. */
-static bool has_idle_txn(struct timeline *t, const struct step_state *st)
+/* True if the comparison was false, and the transaction has requests only for the other case. */
+static bool is_idle_txn(struct timeline *t, const struct call *call)
 {
-    const struct call *call = command_calls(st->client).last;
-    if (call == NULL || call->end != CALL_END_OK || call->method != METHOD_TXN ||
-        !ctl_action_is(&t->s->steps[st->index].action.ctl, "txn", NULL)) {
-        return false;
-    }
     Etcdserverpb__TxnRequest *request = call_request(call, t->mem);
     Etcdserverpb__TxnResponse *response = call_response(call, t->mem);
-    const bool is_idle = response != NULL && !response->succeeded && request->n_success > 0 &&
-                         request->n_failure == 0;
-    pb_free(t->mem, &request->base);
+    const bool is_idle = request != NULL && response != NULL && !response->succeeded &&
+                         request->n_success > 0 && request->n_failure == 0;
+    pb_free(t->mem, request != NULL ? &request->base : NULL);
     pb_free(t->mem, response != NULL ? &response->base : NULL);
     return is_idle;
+}
+
+/* True if the step has written transactions, and none has done anything. In a list, some may be
+ * meant to lose against the others. */
+static bool has_only_idle_txns(struct timeline *t, const struct step_state *st)
+{
+    const struct ctl_action *ctl = &t->s->steps[st->index].action.ctl;
+    const struct call_log *log = &t->journal->calls;
+    bool has_txn = false;
+    if (ctl->script == NULL && !ctl_action_is(ctl, "txn", NULL)) {
+        return false;
+    }
+    for (size_t i = st->client->calls_before; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        if (call->route->client != st->client || call->method != METHOD_TXN) {
+            continue;
+        }
+        if (call->end != CALL_END_OK || !is_idle_txn(t, call)) {
+            return false;
+        }
+        has_txn = true;
+    }
+    return has_txn;
 }
 
 /* Says why a command without `expect` has had no effect. One that may use every member fails to
@@ -187,10 +232,10 @@ void command_note_gap(struct timeline *t, const struct step_state *st, const cha
     if (!step->expect.present) {
         explain_failure(t, st, error, &why);
     }
-    if (!checks_output && !step_is_optional(step) && has_idle_txn(t, st) &&
+    if (why.len == 0 && !checks_output && !step_is_optional(step) && has_only_idle_txns(t, st) &&
         !has_unplanned_data(t, st)) {
         buf_add_str(&why, "did nothing, because its comparison was false; if that is intended, "
-                          "write `expect: {contains: FAILURE}`");
+                          "expect its output");
     }
     if (why.len > 0) {
         step_not_done(t, st->index, NOT_DONE_NO_EFFECT, buf_cstr(&why));

@@ -106,19 +106,24 @@ class Steps(GapsCase):
 
     def test_a_random_fault_explains_only_the_errors_that_it_can_cause(self):
         keys = "timeline: [{ctl: put a 1}, {at: 2s, ctl: %s}]\nuntil: 3s\nnemesis: {pause: {mean-every: 100ms, for: 10ms}}"
-        self.assert_passes(keys % "put a 1 --lease 7")
+        self.assert_passes(keys % "get a --rev 99")
         self.assert_gap(keys % "auth enable", "root user does not exist")
+        self.assert_gap(keys % "put a 1 --lease 7", "lease not found")
 
-    def test_after_a_random_fault_a_failed_command_explains_a_later_refusal(self):
-        keys = ("timeline: [{ctl: put a 1}, {at: 1s, ctl: put b 1 --lease 7%s}, {ctl: put b --ignore-value}]\nuntil: 2s\n"
+    def test_only_a_command_that_has_failed_by_chance_explains_a_later_refusal(self):
+        keys = ("timeline: [{ctl: put a 1}, {at: 1s, ctl: %s}, {ctl: member promote 1234}]\nuntil: 2s\n"
                 "nemesis: {pause: {mean-every: 100ms, for: 10ms}}")
-        self.assert_passes(keys % "")
-        self.assert_gap(keys % ", expect: error", "key not found")
+        self.assert_passes(keys % "get a --rev 99")
+        self.assert_gap(keys % "get a --rev 99, expect: error", "member not found")
+        self.assert_gap(keys % "user get nobody, optional: true", "member not found")
 
     def test_a_transaction_that_does_nothing_has_to_expect_that(self):
         keys = 'timeline: [{ctl: put a 1}, {ctl: txn, stdin: "value(\\"a\\") = \\"%d\\"\\n\\nput b 1\\n\\n%s\\n"%s}]'
         self.assert_gap(keys % (2, "", ", expect: ok"), "its comparison was false")
         self.assert_passes(keys % (1, "", ", expect: ok"))
+        txn = "Txn: {compare: [{key: a, target: VERSION, version: %d}], success: [request_put: {key: b}]}"
+        self.assert_gap("timeline: [{calls: [%s]}]" % (txn % 1), "its comparison was false")
+        self.assert_passes("timeline: [{calls: [%s, %s]}]" % (txn % 1, txn % 0))
         self.assert_passes(keys % (2, "", ", expect: {contains: FAILURE}"))
         self.assert_passes(keys % (2, "put c 1\\n", ""))
 

@@ -13,6 +13,8 @@
 #define SEQUEL_NS (20 * MS_NS)
 /* Time from that failure to the end of the run, in which its consequences can show. */
 #define ENDING_NS (2 * SEC_NS)
+/* A date and a time at the start of a line, with what separates them from the message. */
+#define TIMESTAMP "^\\[?[-0-9/ T]*[0-9]{2}:[0-9]{2}:[0-9]{2}[-+0-9.,:Z]*]?[- :|\t]+"
 
 static regex_t *compile(struct timeline *t, const char *const *patterns, size_t count)
 {
@@ -29,37 +31,19 @@ static bool matches(const regex_t *pattern, const char *line)
     return regexec(pattern, line, 0, NULL, 0) == 0;
 }
 
-/* Returns a pattern for what an anchored word would match but for a timestamp before it. Any other
- * pattern is returned as it is. */
-static const char *after_timestamp(struct mem *mem, const char *pattern)
-{
-    if (pattern[0] != '^') {
-        return pattern;
-    }
-    const char *word = pattern + 1 + strspn(pattern + 1, "(");
-    word += slice_starts_with(slice_str(word), "\\[") ? 2 : 0;
-    return isalpha((unsigned char)*word)
-               ? text_printf(mem, "[0-9]{2}:[0-9]{2}:[0-9]{2}.*[^[:alnum:]]%s", pattern + 1)
-               : pattern;
-}
-
 void app_checks_make(struct timeline *t)
 {
     struct app_checks *checks = t->app_checks = mem_zalloc(t->mem, 1, sizeof(*checks));
     checks->patterns = mem_zalloc(t->mem, t->s->app_count + 1, sizeof(checks->patterns[0]));
     map_init(&checks->goals, t->mem);
+    const int err = regcomp(&checks->timestamp, TIMESTAMP, REG_EXTENDED);
+    ASSERT(err == 0);
     for (size_t k = 0; k < t->s->app_count; k++) {
         const struct app_spec *app = &t->s->apps[k];
         for (enum app_check check = 0; check < APP_CHECKS; check++) {
             checks->patterns[k].of[check] =
                 compile(t, app->checks[check].items, app->checks[check].count);
         }
-        const struct pattern_list *never = &app->checks[APP_NEVER];
-        const char **stamped = mem_zalloc(t->mem, never->count + 1, sizeof(*stamped));
-        for (size_t i = 0; i < never->count; i++) {
-            stamped[i] = after_timestamp(t->mem, never->items[i]);
-        }
-        checks->patterns[k].never_stamped = compile(t, stamped, never->count);
         checks->patterns[k].first_goal = t->journal->goals.count;
         for (size_t i = 0; i < app->checks[APP_SOMETIMES].count; i++) {
             *PUSH(t, t->journal->goals) = (struct app_goal){
@@ -77,13 +61,11 @@ void app_checks_free(struct timeline *t)
                 regfree(&t->app_checks->patterns[k].of[check][i]);
             }
         }
-        for (size_t i = 0; i < t->s->apps[k].checks[APP_NEVER].count; i++) {
-            regfree(&t->app_checks->patterns[k].never_stamped[i]);
-        }
     }
     for (size_t i = 0; i < t->app_checks->awaited.count; i++) {
         regfree(t->app_checks->awaited.items[i].pattern);
     }
+    regfree(&t->app_checks->timestamp);
 }
 
 void app_checks_give_up(struct timeline *t, const char *what, const char *text)
@@ -219,16 +201,35 @@ static void note_forbidden(struct instance *instance, const char *pattern, const
                     text_printf(t->journal->mem, "matches `never`: %s", checks->forbidden.line));
 }
 
+/* True if the pattern anchors a word, as in ^ERROR, ^(a|b) or ^\[ERROR. */
+static bool anchors_word(const char *pattern)
+{
+    for (const char *at = strchr(pattern, '^'); at != NULL; at = strchr(at + 1, '^')) {
+        const char *word = at + 1 + strspn(at + 1, "(");
+        word += slice_starts_with(slice_str(word), "\\[") ? 2 : 0;
+        if (isalpha((unsigned char)*word) && (at == pattern || at[-1] != '[')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool matches_after_timestamp(struct timeline *t, const regex_t *pattern, const char *line)
+{
+    regmatch_t stamp;
+    return regexec(&t->app_checks->timestamp, line, 1, &stamp, 0) == 0 &&
+           matches(pattern, line + stamp.rm_eo);
+}
+
 static void note_missed_line(struct instance *instance, const char *pattern, const char *line)
 {
     struct timeline *t = instance->process.timeline;
     app_checks_give_up(
         t, "anchored",
-        text_printf(
-            t->journal->mem,
-            "\"%s\" of `never` misses this line of %s, which has a timestamp before it\n%s\n"
-            "remove the ^; if only the start of a line is meant, write \"(%s)\"",
-            pattern, instance->spec->name, app_shown(t, slice_str(line)), pattern));
+        text_printf(t->journal->mem,
+                    "\"%s\" of `never` misses this line of %s only because of its timestamp\n%s\n"
+                    "write (^| ) in place of the ^",
+                    pattern, instance->spec->name, app_shown(t, slice_str(line))));
 }
 
 void app_checks_note_unread(struct timeline *t)
@@ -257,7 +258,8 @@ void app_checks_read(struct instance *instance, const char *line)
         if (matches(&patterns->of[APP_NEVER][i], line)) {
             patterns->broken |= bit(i);
             note_forbidden(instance, lists[APP_NEVER].items[i], line);
-        } else if ((patterns->missed & bit(i)) == 0 && matches(&patterns->never_stamped[i], line)) {
+        } else if ((patterns->missed & bit(i)) == 0 && anchors_word(lists[APP_NEVER].items[i]) &&
+                   matches_after_timestamp(t, &patterns->of[APP_NEVER][i], line)) {
             patterns->missed |= bit(i);
             note_missed_line(instance, lists[APP_NEVER].items[i], line);
         } else {

@@ -299,11 +299,10 @@ class FalsePasses(Case):
         self.run_app("never: STALE", "echo started; sleep 9", 0)
 
     def test_an_anchored_word_of_never_must_not_hide_behind_a_timestamp(self):
-        line = "echo '2026-01-01 00:00:01,5 cache [STALE] at last'; sleep 9"
-        for pattern in "^STALE", "^(OLD|STALE)", r"^\[STALE":
-            self.assertIn("remove the ^", self.run_app(f"never: '{pattern}'", line, 6))
-        self.run_app(r"never: ['(^STALE)', '^TALE', '^\s+at ']", line, 0)
-        self.run_app("never: ^STALE", "echo nothing is STALE; sleep 9", 0)
+        for pattern, line in (("^STALE", "00:00:01 STALE"), ("^(OLD|STALE)", "2026-01-01 00:00:01,5 - STALE"),
+                              ("^panic|^Timeout", "[2026-01-01T00:00:01.5Z] Timeout"), (r"^\[STALE", "2026/01/01 00:00:01 [STALE]")):
+            self.assertIn("only because of its timestamp", self.run_app(f"never: '{pattern}'", f"echo '{line}'; sleep 9", 6))
+        self.run_app("never: [^STALE, '^[^0-9]']", "echo 00:00:01 nothing is STALE; sleep 9", 0)
 
     def test_buffered_assertions_are_flushed_or_missed(self):
         (self.dir / "record").write_text(self.RECORD % ("true", "false", "{}") + "\n")

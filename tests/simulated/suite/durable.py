@@ -182,7 +182,7 @@ class Kinds(Case):
         self.check(0, "BAD", "good")
 
     def test_a_moment_that_nothing_shows_gets_a_nemesis(self):
-        program = ("cd $QUORATE_DIR; [ -e busy ] && echo TORN; sleep $(($(od -An -N1 -tu1 /dev/urandom) % 9 + 3))\n"
+        program = ("echo started; cd $QUORATE_DIR; [ -e busy ] && echo TORN; sleep $(($(od -An -N1 -tu1 /dev/urandom) % 9 + 3))\n"
                    "while :; do : >busy; sleep 2; rm busy; sleep 3; done")
         crashes = ", ".join(f"{{at: {at}s, crash: w, for: 100ms}}" for at in (12, 26, 41, 57, 74))
         shrunk = self.shrink(program, f"apps: {{w: {{never: ^TORN}}}}\ntimeline: [{crashes}]\nuntil: 80s", APP, members="[]")

@@ -117,9 +117,8 @@ struct instance {
 /* The compiled checks of an application. */
 struct app_patterns {
     regex_t *of[APP_CHECKS];
-    regex_t *never_stamped; /* those of `never`, with a timestamp in place of a leading ^ */
-    uint64_t broken;        /* the patterns of `never` that have matched */
-    uint64_t missed;        /* those that have matched only after a timestamp */
+    uint64_t broken; /* the patterns of `never` that have matched */
+    uint64_t missed; /* those that have matched only after a timestamp */
     bool has_read_line;
     size_t first_goal; /* in journal.goals, of its `sometimes` */
     /* The instances of which one has yet to lead after the timeline; 0: that is not needed. */
@@ -136,6 +135,7 @@ struct awaited_line {
 /* The state of the checks of all applications. */
 struct app_checks {
     struct app_patterns *patterns;
+    regex_t timestamp;
     ARRAY(struct awaited_line) awaited;
     struct map goals; /* by the hash of the name: the place in journal.goals, plus 1 */
     size_t history_bytes;

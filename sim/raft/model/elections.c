@@ -108,13 +108,13 @@ void elections_sent_response(struct raft_process *p, const struct etcd_message *
            "HandleRequestVoteRequest)",
            etcd_message_name(m), peer_name(p, m->to), U(m->term));
     if (!m->rejected) {
-        const bool is_saved = has_durable_vote(p, m->term, m->to);
-        if (!is_pre_vote(m) && !(is_saved && storage_exempts(p, 0, m->term, m->to))) {
-            DEMAND(p, RULE_DURABLE_TRUE, is_saved,
+        if (!is_pre_vote(m)) {
+            DEMAND(p, RULE_DURABLE_TRUE, has_durable_vote(p, m->term, m->to),
                    "sends MsgVoteResp to %s with its vote for %s in term %llu, but its durable WAL "
                    "has term %llu and a vote for %s (Raft dissertation, section 3.8)",
                    peer_name(p, m->to), peer_name(p, m->to), U(m->term), U(p->state.term),
                    peer_name(p, p->state.vote));
+            cache_check(p, m, 0, m->to);
         }
         check_grant(p, m, c);
     } else if (log_is_settled(p, m->term) && t->leader == 0 && p->state.vote == 0) {

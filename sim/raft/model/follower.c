@@ -53,8 +53,7 @@ static void check_acknowledgement(struct raft_process *p, struct term_view *t,
            "ends there (etcdraft.tla, AcceptAppendEntriesRequest)",
            U(m->index), peer_name(p, m->to), U(m->term));
     /* A later leader may have replaced the entries before they were saved. */
-    if (p->state.term == m->term &&
-        (m->index > p->log.last || !storage_exempts(p, m->index, m->term, 0))) {
+    if (p->state.term == m->term) {
         DEMAND(p, RULE_DURABLE_TRUE, m->index <= p->log.last,
                "sends MsgAppResp for entry %llu to %s in term %llu, but its durable log ends at "
                "entry %llu (Raft dissertation, section 3.8)",
@@ -107,4 +106,5 @@ void follower_sent(struct raft_process *p, const struct etcd_message *m)
     } else if (m->index > t->acknowledged) {
         check_acknowledgement(p, t, m);
     }
+    cache_check(p, m, m->rejected ? 0 : m->index, 0);
 }

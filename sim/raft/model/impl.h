@@ -162,6 +162,7 @@ struct raft_process {
         index_t first_entry;     /* the lowest one; UINT64_MAX: it has none */
         struct hard_state state; /* the one before it */
     } cached;
+    bool has_lost_response; /* see raft_process_has_lost_response */
 
     /* For raft_process_snapshot. */
     struct wal_reader snapshot_reader;
@@ -226,9 +227,16 @@ const char *members_words(const struct raft_process *p, const struct config *con
 /* storage.c */
 void storage_boot(struct raft_process *p);
 void storage_synced(struct raft_process *p);
-/* If a response relies on an entry, a term or a vote that the process has found at its start and
- * that is still not durable, counts that exemption and returns true. 0 stands for none of these. */
-bool storage_exempts(struct raft_process *p, index_t entry, term_t term, member_id_t vote);
+
+/* cache.c */
+/* Checks that a response does not rely on the cached tail for its term, this entry or this vote.
+ * 0 stands for no entry and no vote. */
+void cache_check(struct raft_process *p, const struct etcd_message *m, index_t entry,
+                 member_id_t vote);
+/* To be called when a new process has read its WAL, or has been found not to be followed. */
+void cache_boot(struct raft_process *p);
+/* To be called after each fsync. */
+void cache_synced(struct raft_process *p);
 
 /* commits.c */
 void commits_read(struct raft_process *p, const struct etcd_message *m);

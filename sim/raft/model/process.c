@@ -53,6 +53,7 @@ struct raft_process *raft_process_new(struct raft_model *model,
     } else {
         storage_boot(p);
     }
+    cache_boot(p);
     return p;
 }
 
@@ -123,7 +124,10 @@ void process_undecided(struct raft_process *p, enum rule_name rule)
 
 bool process_violated(struct raft_process *p, enum rule_name rule, const char *format, ...)
 {
-    enum raft_circumstance seen = p->has_overwritten_tail ? RAFT_OVERWRITTEN_TAIL : p->circumstance;
+    enum raft_circumstance seen = p->circumstance;
+    if (seen == RAFT_NOTHING_ELSE && p->has_overwritten_tail) {
+        seen = RAFT_OVERWRITTEN_TAIL;
+    }
     if (!is_followed(p) || p->is_doubtful || (p->reported[rule] && seen != RAFT_NOTHING_ELSE)) {
         return false;
     }

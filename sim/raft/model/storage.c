@@ -305,19 +305,6 @@ static void read_cached_tail(struct raft_process *p)
     }
 }
 
-bool storage_exempts(struct raft_process *p, index_t entry, term_t term, member_id_t vote)
-{
-    const struct cached_tail *tail = &p->cached;
-    const bool needs_state = term > tail->state.term ||
-                             (term == tail->state.term && vote != 0 && vote != tail->state.vote);
-    if (tail->path == NULL || (entry < tail->first_entry && !needs_state) || p->is_doubtful ||
-        p->start.host->survives(p->start.data, tail->path, tail->last_byte, 1)) {
-        return false;
-    }
-    p->start.host->exempted(p->start.data, RULE_DURABLE_TRUE, EXEMPTION_FOUND_UNSYNCED);
-    return true;
-}
-
 void storage_boot(struct raft_process *p)
 {
     struct wal_record record;
@@ -415,6 +402,7 @@ void storage_synced(struct raft_process *p)
         saved_record(p, &record);
         is_batch |= record.type == WAL_ENTRY || p->state.term != before.term;
     }
+    cache_synced(p);
     if (!is_batch && p->state.commit <= p->log.last) {
         return;
     }

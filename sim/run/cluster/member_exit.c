@@ -118,6 +118,7 @@ void member_forget_data(struct member *m, bool is_empty)
     m->view->on_damaged_disk = false;
     m->view->lacks_writes = false;
     m->rejects_log = false;
+    m->cached_response = NULL;
     m->disk_losses = machine_disk_totals(m->host).losses;
     m->logs[0] = (struct log_file){0};
     m->logs[1] = (struct log_file){0};

@@ -79,12 +79,6 @@ static void count_case(void *data, enum rule_name rule, bool held)
     invariants_count(place_of(data), rule, held);
 }
 
-static void exempted(void *data, enum rule_name rule, enum exemption_name exemption)
-{
-    const struct member *m = data;
-    rule_exempted(m->cluster->journal, rule, exemption);
-}
-
 static void note_unchecked(void *data)
 {
     const struct member *m = data;
@@ -138,7 +132,8 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     static const enum incident_kind incidents[] = {[RAFT_OVERWRITTEN_TAIL] =
                                                        INCIDENT_OVERWRITTEN_TAIL,
                                                    [RAFT_REPEATED_ROUND] = INCIDENT_REPEATED_ROUND,
-                                                   [RAFT_UNSYNCED_NAME] = INCIDENT_UNSYNCED_NAME};
+                                                   [RAFT_UNSYNCED_NAME] = INCIDENT_UNSYNCED_NAME,
+                                                   [RAFT_CACHED_TAIL] = INCIDENT_CACHED_TAIL};
     if (seen != RAFT_NOTHING_ELSE) {
         note_incident(m, incidents[seen], seen == RAFT_UNSYNCED_NAME ? member_wal_snapshot(m) : 0);
     }
@@ -150,9 +145,9 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     }
 }
 
-static const struct raft_host host = {list_files,    read_file, survives,       is_synced,
-                                      state_of_disk, is_held,   has_disk_fault, name_of,
-                                      count_case,    exempted,  note_unchecked, violated};
+static const struct raft_host host = {list_files,    read_file,      survives,       is_synced,
+                                      state_of_disk, is_held,        has_disk_fault, name_of,
+                                      count_case,    note_unchecked, violated};
 
 const struct raft_host *member_raft_host(void)
 {
@@ -173,12 +168,20 @@ void member_follow(struct member *m, struct raft_process_start start)
     if (cluster->raft_model == NULL) {
         cluster->raft_model = raft_model_new(cluster->mem);
     }
+    if (m->cached_response == NULL) {
+        m->cached_response = mem_alloc(cluster->mem, sizeof(*m->cached_response));
+        *m->cached_response = (struct raft_cached_response){0};
+    }
     start.host = &host;
     start.data = m;
     start.saved = saved;
+    start.cached_response = m->cached_response;
     m->followed = raft_process_new(cluster->raft_model, &start);
     if (raft_process_has_two_databases(m->followed)) {
         note_incident(m, INCIDENT_OLD_DATABASE, 0);
+    }
+    if (raft_process_has_lost_response(m->followed)) {
+        note_incident(m, INCIDENT_CACHED_TAIL_LOST, 0);
     }
     const index_t snapshot = raft_process_snapshot_before_orphan(m->followed);
     if (snapshot != 0) {

@@ -572,6 +572,10 @@ class Disks(Case):
         said = " ".join(self.quorate("run", file, *ON, code=3).split())
         self.assertRegex(said, r"cached pages are lost whose fsync had failed.*known: failed-fsync-trusted")
 
+    def test_a_response_from_the_page_cache_and_the_write_that_it_loses_are_one_known_bug(self):
+        done = self.json("campaign", "etcd-unsynced-wal-trusted", *ON, "--seeds=1..1", "--known=etcd-bugs")
+        self.assertEqual({failure["bug"]["name"] for failure in done["failures"]}, {"unsynced-wal-trusted"})
+
     def test_a_member_that_has_lost_synced_entries_panics_by_a_known_hazard(self):
         file = self.scenario("disk: {member: n3, lie: true, drop: 100%}", "at: 500ms, power-off: n3, for: 100ms",
                              "after: 1s", members=THREE, head=self.HEAD)

@@ -68,6 +68,8 @@
     X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")       \
     X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")     \
     X(UNSYNCED_NAME, "unsynced-name", "needs the unsynced name of the database at `number`")    \
+    X(CACHED_TAIL, "cached-tail", "responds with a record that it found in the page cache")     \
+    X(CACHED_TAIL_LOST, "cached-tail-lost", "starts without the record of such a response")     \
     X(REPEATED_READ, "repeated-read", "gets a request for a read index a second time")          \
     /* From the faults and roles in the journal; the checkers add these. */                     \
     X(PAUSE, "pause", "is paused")                                                              \

@@ -333,6 +333,47 @@ static struct bug_match trusted_cache(const struct bug *bug, struct journal *jou
     return NO_MATCH;
 }
 
+/* True if the member has lost power between its last response from the cached tail and this start
+ * without that record. */
+static bool lost_power_after_response(const struct journal *journal, const struct incident *loss)
+{
+    const struct incident *response = incident_during(journal->incidents, INCIDENT_CACHED_TAIL,
+                                                      loss->member, INT64_MIN, loss->from_ns);
+    bool has_lost_power = false;
+    ARRAY_EACH (fault, journal->faults) {
+        has_lost_power |= response != NULL && (fault->effects & SILENCES_HOST) != 0 &&
+                          (fault->victims & bit(loss->member)) != 0 &&
+                          fault->from_ns >= response->from_ns && fault->from_ns <= loss->from_ns;
+    }
+    return has_lost_power;
+}
+
+/* No loss explains a response before its fsync, so `durable/true` needs its own evidence. */
+static struct bug_match trusted_tail(const struct bug *bug, struct journal *journal,
+                                     const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    const bool is_response = f->row == rule_at(RULE_DURABLE_TRUE);
+    ARRAY_EACH (it, *journal->incidents) {
+        const char *cause = NULL;
+        if (is_response && it->kind == INCIDENT_CACHED_TAIL && it->from_ns == f->time_ns &&
+            f->members == bit(it->member) && mentions(f->text, "only in the page cache")) {
+            cause = "relied on a record that was unsynced when its process started";
+        } else if (!is_response && it->kind == INCIDENT_CACHED_TAIL_LOST &&
+                   it->from_ns <= f->time_ns && lost_power_after_response(journal, it) &&
+                   follows_from_loss(journal, it, f)) {
+            cause =
+                "started without an unsynced record on which it had relied before it lost power";
+        }
+        if (cause != NULL) {
+            return etcd_match(journal, bug, it->member, it->from_ns,
+                              text_printf(journal->mem, "at %s, %s %s",
+                                          etcd_seconds(journal, it->from_ns), it->name, cause));
+        }
+    }
+    return NO_MATCH;
+}
+
 static const struct bug rows[] = {
     {.name = "overwritten-entries-return",
      .issue = 22442,
@@ -399,6 +440,17 @@ static const struct bug rows[] = {
          "entries. Or it saves a snapshot that needs a failed commit of its database",
      .impact = IMPACT_LOSES_DATA,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = trusted_cache, .rank = 99})},
+    {.name = "unsynced-wal-trusted",
+     .what = "after a crash, a member acknowledges entries and repeats votes that only the page "
+             "cache has, and a later power failure can lose a committed write",
+     .scenario = "etcd-unsynced-wal-trusted",
+     .needs_votes = true,
+     .evidence = "a response relies on a record that was unsynced when the process started, and "
+                 "that it has not fsynced since. Or a power failure has then lost that record, "
+                 "and before the member caught up it failed, or an election lost committed entries",
+     .impact = IMPACT_LOSES_DATA,
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = trusted_tail, .rank = 98})},
 };
 
 const struct bug_subject disks_bugs = {rows, COUNT(rows)};

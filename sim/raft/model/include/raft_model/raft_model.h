@@ -34,7 +34,18 @@ enum raft_circumstance {
     /* After the request for this read, the leader has begun the round of an earlier read again. */
     RAFT_REPEATED_ROUND,
     /* The contents of a received database are durable, and only its name is not. */
-    RAFT_UNSYNCED_NAME
+    RAFT_UNSYNCED_NAME,
+    /* The response relies on a record that was not durable when the process started, and that no
+     * fsync has made durable since. */
+    RAFT_CACHED_TAIL
+};
+
+/* What a member has claimed in such responses, while those records are still not durable. */
+struct raft_cached_response {
+    member_id_t member; /* 0: there is none */
+    index_t entry;      /* 0: none */
+    term_t term;
+    member_id_t vote; /* 0: none */
 };
 
 enum raft_disk {
@@ -67,7 +78,6 @@ struct raft_host {
     const char *(*name)(void *data, member_id_t id);
     /* Counts a case that has held, or that the model could not decide. */
     void (*count)(void *data, enum rule_name rule, bool held);
-    void (*exempted)(void *data, enum rule_name rule, enum exemption_name exemption);
     /* Reports that events of the process are checked by no rule of the model. */
     void (*unchecked)(void *data);
     /* Reports a violation. `text` continues a sentence that begins with the member's name. */
@@ -80,6 +90,8 @@ struct raft_process_start {
     void *data;
     /* Receives each entry for the state machine that the process fsyncs. May be NULL. */
     void (*saved)(void *data, index_t index, term_t term, struct slice bytes);
+    /* The processes of one disk share it. Zeros before the first. */
+    struct raft_cached_response *cached_response;
     const char *data_dir;
     const char *wal_dir; /* NULL: in the data directory */
     int64_t election_ns;
@@ -108,6 +120,9 @@ bool raft_process_has_two_databases(struct raft_process *p);
  * returns the index of the latter; otherwise 0. A crash leaves such a file without breaking a rule.
  * It is evidence for a known bug. */
 index_t raft_process_snapshot_before_orphan(struct raft_process *p);
+/* True if the WAL of a new process lacks a record on which a response of an earlier process has
+ * relied with RAFT_CACHED_TAIL. */
+bool raft_process_has_lost_response(const struct raft_process *p);
 /* True if the process has read a request for a read index with this context before. */
 bool raft_process_knows_read(const struct raft_process *p, uint64_t context);
 /* Returns the index of the newest snapshot that the WAL records, also if the process is no longer

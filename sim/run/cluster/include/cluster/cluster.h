@@ -137,6 +137,7 @@ struct member {
     uint64_t disk_pages_lost;
     uint64_t disk_names_lost;
     struct raft_process *followed; /* the model of its process; NULL: there is none */
+    struct raft_cached_response *cached_response; /* of the model, for this disk; may be NULL */
 };
 
 /* A member in the last output of `member list`. */

@@ -92,11 +92,6 @@ static void count_case(void *data, enum rule_name rule, bool held)
     count->lacks |= held ? 0 : NEEDS_COMPARABLE;
 }
 
-static void exempted(void *data, enum rule_name rule, enum exemption_name exemption)
-{
-    tally_exempted(&((struct member *)data)->tally, rule, exemption, 1);
-}
-
 static void violated(void *data, enum rule_name rule, const char *text, enum raft_circumstance seen)
 {
     struct member *m = data;
@@ -107,7 +102,7 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
 
 static const struct raft_host host = {list_files, read_file, survives,       is_synced,
                                       disk_state, is_held,   has_disk_fault, name_of,
-                                      count_case, exempted,  unchecked,      violated};
+                                      count_case, unchecked, violated};
 
 /* Files
  * ------------------------------------------------------------------------------------------*/
@@ -265,6 +260,7 @@ void restart(struct member *m)
     if (m->process != NULL) {
         raft_process_free(m->process);
     }
+    m->start.cached_response = &m->cached_response;
     m->process = raft_process_new(m->model, &m->start);
 }
 

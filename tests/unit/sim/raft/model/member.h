@@ -23,6 +23,7 @@ struct member {
     struct raft_model *model;
     struct raft_process *process;
     struct raft_process_start start;
+    struct raft_cached_response cached_response;
     struct file {
         const char *path;
         struct buf bytes;

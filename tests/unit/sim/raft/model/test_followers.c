@@ -120,39 +120,87 @@ static void test_entries_are_durable_before_they_are_acknowledged(void **state)
     expect_violation(m, RULE_DURABLE_TRUE, "in its durable log it has term 2");
 }
 
-static void test_only_unsynced_records_from_before_a_crash_are_exempt(void **state)
+/* The member crashes before the fsync of entry 5, and its next process acknowledges that entry. */
+static void acknowledge_cached_entry(struct member *m)
 {
-    struct member *m = *state;
-    const struct rule_count *count = &m->tally.rules[RULE_DURABLE_TRUE];
     save_entry(m, 5, 2);
     restart(m);
     READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 4, .log_term = 2);
     SENDS(m, 2, APPEND_RESULT, 2, .index = 4);
-    assert_int_equal(count->exempted, 0);
+    expect_none(m);
+    READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 5, .log_term = 2);
+    SENDS(m, 2, APPEND_RESULT, 2, .index = 5);
+    assert_int_equal(m->circumstance, RAFT_CACHED_TAIL);
+}
+
+static void lose_power(struct member *m)
+{
+    m->segment->bytes.len = m->segment->durable;
+    restart(m);
+}
+
+static void test_an_entry_from_before_a_crash_needs_an_fsync(void **state)
+{
+    struct member *m = *state;
+    acknowledge_cached_entry(m);
+    expect_violation(m, RULE_DURABLE_TRUE, "that entry is only in the page cache");
+    sync_wal(m);
     READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 5, .log_term = 2);
     SENDS(m, 2, APPEND_RESULT, 2, .index = 5);
     expect_none(m);
-    evidence_note(&m->tally);
-    EXEMPTED(EXEMPTION_FOUND_UNSYNCED);
-    READS(m, 2, APPEND, 2, .previous = 5, .previous_term = 2, .index = 6, .log_term = 2);
-    save_entry(m, 6, 2);
-    SENDS(m, 2, APPEND_RESULT, 2, .index = 6);
-    expect_violation(m, RULE_DURABLE_TRUE, "MsgAppResp for entry 6");
-    BEYOND(EXEMPTION_FOUND_UNSYNCED);
 }
 
-static void test_a_vote_from_before_a_crash_is_exempt_until_it_is_fsynced(void **state)
+static void test_a_vote_and_a_term_from_before_a_crash_need_an_fsync(void **state)
 {
     struct member *m = *state;
     save_state(m, 3, 3, 4);
     restart(m);
-    for (int i = 0; i < 2; i++) {
-        READS(m, 3, VOTE, 3, .index = 4, .log_term = 2);
-        SENDS(m, 3, VOTE_RESULT, 3, .rejected = false);
-        assert_int_equal(m->tally.rules[RULE_DURABLE_TRUE].exempted, 1);
-        sync_wal(m);
-    }
-    expect_none(m);
+    READS(m, 3, VOTE, 3, .index = 4, .log_term = 2);
+    SENDS(m, 3, VOTE_RESULT, 3, .rejected = false);
+    assert_int_equal(m->circumstance, RAFT_CACHED_TAIL);
+    expect_violation(m, RULE_DURABLE_TRUE, "that vote is only in the page cache");
+    READS(m, 3, APPEND, 3, .previous = 4, .previous_term = 2, .index = 4, .log_term = 2);
+    SENDS(m, 3, APPEND_RESULT, 3, .index = 4);
+    expect_violation(m, RULE_DURABLE_TRUE, "that term is only in the page cache");
+    lose_power(m);
+    assert_true(raft_process_has_lost_response(m->process));
+}
+
+static void test_the_cached_tail_does_not_explain_an_entry_of_the_process_itself(void **state)
+{
+    struct member *m = *state;
+    save_entry(m, 5, 2);
+    restart(m);
+    READS(m, 2, APPEND, 2, .previous = 5, .previous_term = 2, .index = 6, .log_term = 2);
+    save_entry(m, 6, 2);
+    SENDS(m, 2, APPEND_RESULT, 2, .index = 6);
+    assert_int_equal(m->circumstance, RAFT_NOTHING_ELSE);
+    expect_violation(m, RULE_DURABLE_TRUE, "MsgAppResp for entry 6");
+    lose_power(m);
+    assert_false(raft_process_has_lost_response(m->process));
+}
+
+static void test_a_cached_entry_is_lost_only_by_a_start_without_it(void **state)
+{
+    struct member *m = *state;
+    acknowledge_cached_entry(m);
+    restart(m);
+    assert_false(raft_process_has_lost_response(m->process));
+    lose_power(m);
+    assert_true(raft_process_has_lost_response(m->process));
+    restart(m);
+    assert_false(raft_process_has_lost_response(m->process));
+}
+
+static void test_the_cached_tail_does_not_explain_a_loss_after_an_fsync(void **state)
+{
+    struct member *m = *state;
+    const size_t before = m->segment->durable;
+    acknowledge_cached_entry(m);
+    sync_wal(m);
+    m->segment->durable = before;
+    lose_power(m);
+    assert_false(raft_process_has_lost_response(m->process));
 }
 
 static void test_a_follower_acknowledges_an_append_or_its_commit_index(void **state)
@@ -336,8 +384,11 @@ int main(void)
         MEMBER_TEST(test_a_restarted_member_campaigns_with_the_log_of_its_wal),
         MEMBER_TEST(test_a_candidate_asks_the_voters_of_its_committed_configuration),
         MEMBER_TEST(test_entries_are_durable_before_they_are_acknowledged),
-        MEMBER_TEST(test_only_unsynced_records_from_before_a_crash_are_exempt),
-        MEMBER_TEST(test_a_vote_from_before_a_crash_is_exempt_until_it_is_fsynced),
+        MEMBER_TEST(test_an_entry_from_before_a_crash_needs_an_fsync),
+        MEMBER_TEST(test_a_vote_and_a_term_from_before_a_crash_need_an_fsync),
+        MEMBER_TEST(test_the_cached_tail_does_not_explain_an_entry_of_the_process_itself),
+        MEMBER_TEST(test_a_cached_entry_is_lost_only_by_a_start_without_it),
+        MEMBER_TEST(test_the_cached_tail_does_not_explain_a_loss_after_an_fsync),
         MEMBER_TEST(test_a_follower_acknowledges_an_append_or_its_commit_index),
         MEMBER_TEST(test_a_follower_rejects_only_an_append_that_does_not_match),
         MEMBER_TEST(test_a_member_without_a_leader_responds_to_a_candidate),

@@ -203,6 +203,53 @@ KNOWN(lost_pages_explain_a_lost_write_only_after_an_election, "failed-fsync-trus
     keep_last_failure();
 }
 
+static void responds_before_fsync(size_t member, const char *text)
+{
+    fails_with(RULE_DURABLE_TRUE, (struct breach){.text = text, .members = bit(member)});
+    journal_add_deferred(journal);
+}
+
+#define FROM_CACHE "that entry is only in the page cache"
+
+KNOWN(member_acknowledges_a_cached_entry, "unsynced-wal-trusted", "3.5.30")
+{
+    model_sees(INCIDENT_CACHED_TAIL, wrong ? 1 : 0);
+    responds_before_fsync(0, FROM_CACHE);
+}
+
+static void loses_cached_tail(bool loses_power, bool loses_record)
+{
+    model_sees(INCIDENT_CACHED_TAIL, 0);
+    at(S(1));
+    suffers(loses_power ? 0 : 1, SILENCES_HOST, now);
+    restarts(0);
+    if (loses_record) {
+        model_sees(INCIDENT_CACHED_TAIL_LOST, 0);
+    }
+    at(S(2));
+}
+
+KNOWN(cached_tail_explains_no_other_response_before_an_fsync, "unsynced-wal-trusted", "3.5.30")
+{
+    loses_cached_tail(true, true);
+    model_sees(INCIDENT_CACHED_TAIL, 0);
+    responds_before_fsync(0, wrong ? "its durable log ends at entry 5" : FROM_CACHE);
+}
+
+KNOWN(cached_tail_explains_a_lost_write_only_if_it_was_lost, "unsynced-wal-trusted", "3.5.30")
+{
+    loses_cached_tail(true, !wrong);
+    becomes(1, OBS_LEADER, 0xb);
+    fails(RULE_LOST_WRITE, "");
+    keep_last_failure();
+}
+
+KNOWN(cached_tail_explains_a_panic_only_after_a_power_failure, "unsynced-wal-trusted", "3.5.30")
+{
+    loses_cached_tail(!wrong, true);
+    exits("panic: tocommit(10) is out of range [lastIndex(9)]");
+}
+
 KNOWN(member_restarts_from_an_older_snapshot, "older-snapshot-saved-last", "3.7.1")
 {
     logs(0, "applied incoming Raft snapshot", ",\"snapshot-index\":94");
@@ -507,6 +554,10 @@ int main(void)
         cmocka_unit_test(test_overwritten_entries_explain_no_vote_without_fsync),
         cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
         cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
+        cmocka_unit_test(test_member_acknowledges_a_cached_entry),
+        cmocka_unit_test(test_cached_tail_explains_no_other_response_before_an_fsync),
+        cmocka_unit_test(test_cached_tail_explains_a_lost_write_only_if_it_was_lost),
+        cmocka_unit_test(test_cached_tail_explains_a_panic_only_after_a_power_failure),
         cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
         cmocka_unit_test(test_second_snapshot_deletes_the_first),
         cmocka_unit_test(test_second_snapshot_explains_only_a_missing_database),

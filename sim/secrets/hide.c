@@ -212,25 +212,41 @@ static bool is_meant(const struct secret *secret, struct slice text, size_t at, 
     return stands_alone || !is_word;
 }
 
+/* False if an escape sequence, a line break or the mark of a cut may begin here. */
+static bool is_literal(struct slice text)
+{
+    return !is_among(text.ptr[0], ESCAPE_STARTS "\n") && text.ptr[0] != '\0' &&
+           !slice_starts_with(text, "...") && !slice_starts_with(text, "…");
+}
+
+struct search {
+    struct slice text;
+    size_t at;
+    struct secret_match best;
+};
+
+static void try_secret(const struct secret *secret, void *data)
+{
+    struct search *s = data;
+    const struct slice rest = slice_from(s->text, s->at);
+    const size_t len = value_length(rest, secret->value);
+    const size_t encoded = base64_length(rest, secret);
+    const bool is_name = s->at > 0 && s->text.ptr[s->at - 1] == '$';
+    const bool is_hidden = is_name && slice_starts_with(rest, secret->name);
+    if (len > s->best.len && !is_hidden && is_meant(secret, s->text, s->at, len)) {
+        s->best = (struct secret_match){secret, s->at, len, ""};
+    } else if (encoded > s->best.len) {
+        s->best = (struct secret_match){secret, s->at, encoded, "_BASE64"};
+    }
+}
+
 struct secret_match secrets_next_match(struct slice text, size_t from)
 {
-    struct secret_match best = {NULL, text.len, 0, ""};
-    for (size_t at = from; at < text.len && best.secret == NULL && secrets_at(0) != NULL; at++) {
-        const bool is_name = at > 0 && text.ptr[at - 1] == '$';
-        const struct secret *secret;
-        for (size_t i = 0; (secret = secrets_at(i)) != NULL; i++) {
-            const struct slice rest = slice_from(text, at);
-            const size_t len = value_length(rest, secret->value);
-            const size_t encoded = base64_length(rest, secret);
-            const bool is_hidden = is_name && slice_starts_with(rest, secret->name);
-            if (len > best.len && !is_hidden && is_meant(secret, text, at, len)) {
-                best = (struct secret_match){secret, at, len, ""};
-            } else if (encoded > best.len) {
-                best = (struct secret_match){secret, at, encoded, "_BASE64"};
-            }
-        }
+    struct search s = {text, from, {NULL, text.len, 0, ""}};
+    for (; s.at < text.len && s.best.secret == NULL && secrets_at(0) != NULL; s.at++) {
+        secrets_index_search(slice_from(text, s.at), is_literal, try_secret, &s);
     }
-    return best;
+    return s.best;
 }
 
 bool secrets_occur(struct slice text)

@@ -188,7 +188,9 @@ static struct secret *add(struct slice name, struct slice marker, struct slice v
                             .is_seen = is_seen};
     for (size_t i = 0; i < COUNT(secret.base64) && !is_weak; i++) {
         secret.base64[i] = base64_after(i, value, mem);
+        secrets_index_add(secret.base64[i], known.list.count, mem);
     }
+    secrets_index_add(secret.value, known.list.count, mem);
     known.seen += is_seen ? 1 : 0;
     known.unkept++;
     *ARRAY_PUSH(mem, known.list) = secret;

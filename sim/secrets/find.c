@@ -160,6 +160,20 @@ static void find_in_pairs(const char *word, enum secrets_scope scope)
     }
 }
 
+/* Takes an HTTP header, with or without a scheme such as Bearer. */
+static void find_in_authorization(const char *word, enum secrets_scope scope)
+{
+    static const char header[] = "Authorization:";
+    if (strncasecmp(word, header, strlen(header)) != 0) {
+        return;
+    }
+    struct slice rest = slice_str(word + strlen(header));
+    const struct slice first = text_word(&rest);
+    const struct slice second = text_word(&rest);
+    const bool is_scheme = slice_eq_str(first, "Bearer") || slice_eq_str(first, "Basic");
+    add(slice_str("AUTH_TOKEN"), slice_str(header), is_scheme ? second : first, scope);
+}
+
 static void find_in_word(struct command *c, const char *word)
 {
     const char *last = c->before[0];
@@ -174,6 +188,7 @@ static void find_in_word(struct command *c, const char *word)
     } else if (follows_option && !is_script && *word != '-') {
         secrets_find_in_setting(slice_str(last), slice_str(word), c->scope);
     }
+    find_in_authorization(word, c->scope);
     const bool sets_secret = !is_script && word[strcspn(word, "= ")] == '=' &&
                              secrets_name_marks_one(slice_of(word, strcspn(word, "=")));
     if (strpbrk(word, " \n") != NULL && !sets_secret && c->nesting < NESTING_MAX) {

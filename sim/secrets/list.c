@@ -50,17 +50,9 @@ static bool matches_any(const char *name, const char *const *patterns, size_t co
 /* etcd's cluster token is a name. */
 bool secrets_name_is_harmless(struct slice name)
 {
-    static const char *const patterns[] = {"*FILE",
-                                           "*PATH",
-                                           "*_DIR",
-                                           "*NAME",
-                                           "*_URL",
-                                           "*_TTL",
-                                           "*TIMEOUT",
-                                           "*LENGTH",
-                                           "*_STDIN",
-                                           "NO_*",
-                                           "*INITIAL_CLUSTER_TOKEN"};
+    static const char *const patterns[] = {"*FILE",   "*PATH", "*_DIR",         "*NAME",
+                                           "*_URL",   "*_TTL", "*TIMEOUT",      "*LENGTH",
+                                           "*_STDIN", "NO_*",  "*CLUSTER_TOKEN"};
     char spelled[NAME_BYTES_MAX];
     spell_as_variable(name, spelled);
     return matches_any(spelled, patterns, COUNT(patterns));

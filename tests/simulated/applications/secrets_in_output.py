@@ -169,6 +169,18 @@ class Scripts(Case):
             self.assertIn(part, said)
         self.assertEqual(self.private_files(), {"key", "script.sh"})  # the results file does not need them
 
+    def test_a_header_is_a_secret_but_a_cluster_token_is_not(self):
+        self.write("script.sh", f"""curl -s -H 'Authorization: {MARK}.1' http://n1:2379/v3/kv/put -d '{{"key": "YQ=="}}'
+            set -x; CLUSTER_TOKEN=production; : -H 'authorization: Bearer {MARK}-jwt'; exit 1""")
+        said = self.quorate("run", self.write_scenario(self.RUNBOOK), "--verbose", "--", "sh", "script.sh", code=UNMET)
+        for part in "Bearer $AUTH_TOKEN", "CLUSTER_TOKEN=production":
+            self.assertIn(part, said)
+
+    def test_many_values_with_one_beginning_are_all_hidden(self):
+        self.write("script.sh", f"set -x; for i in $(seq 300 -1 1); do LOCK_TOKEN={MARK}-$i; done; exit 1")
+        said = self.quorate("run", self.write_scenario(FAILING), "--trace", "--", "sh", "script.sh", code=UNMET)
+        self.assertIn("LOCK_TOKEN=$LOCK_TOKEN_300\n", said)
+
     def test_the_table_of_a_runbook_does_not_break_one(self):
         self.write("script.sh", f"etcdctl user add bob:{'x' * 40}{MARK * 40}")
         for form in [], ["--json"]:

@@ -160,18 +160,16 @@ static void find_in_pairs(const char *word, enum secrets_scope scope)
     }
 }
 
-/* Takes an HTTP header, with or without a scheme such as Bearer. */
-static void find_in_authorization(const char *word, enum secrets_scope scope)
+/* Takes the value of an HTTP header, with or without a scheme. `set -x` may print it unquoted. */
+static void find_in_authorization(const struct command *c, const char *word)
 {
     static const char header[] = "Authorization:";
-    if (strncasecmp(word, header, strlen(header)) != 0) {
-        return;
+    const bool is_scheme = strcasecmp(word, "Bearer") == 0 || strcasecmp(word, "Basic") == 0;
+    const bool follows_scheme =
+        strcasecmp(c->before[0], "Bearer") == 0 || strcasecmp(c->before[0], "Basic") == 0;
+    if (strcasecmp(c->before[follows_scheme ? 1 : 0], header) == 0 && !is_scheme) {
+        add(slice_str("AUTH_TOKEN"), slice_str(c->before[0]), slice_str(word), c->scope);
     }
-    struct slice rest = slice_str(word + strlen(header));
-    const struct slice first = text_word(&rest);
-    const struct slice second = text_word(&rest);
-    const bool is_scheme = slice_eq_str(first, "Bearer") || slice_eq_str(first, "Basic");
-    add(slice_str("AUTH_TOKEN"), slice_str(header), is_scheme ? second : first, scope);
 }
 
 static void find_in_word(struct command *c, const char *word)
@@ -188,7 +186,7 @@ static void find_in_word(struct command *c, const char *word)
     } else if (follows_option && !is_script && *word != '-') {
         secrets_find_in_setting(slice_str(last), slice_str(word), c->scope);
     }
-    find_in_authorization(word, c->scope);
+    find_in_authorization(c, word);
     const bool sets_secret = !is_script && word[strcspn(word, "= ")] == '=' &&
                              secrets_name_marks_one(slice_of(word, strcspn(word, "=")));
     if (strpbrk(word, " \n") != NULL && !sets_secret && c->nesting < NESTING_MAX) {

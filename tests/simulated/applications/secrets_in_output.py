@@ -171,7 +171,8 @@ class Scripts(Case):
 
     def test_a_header_is_a_secret_but_a_cluster_token_is_not(self):
         self.write("script.sh", f"""curl -s -H 'Authorization: {MARK}.1' http://n1:2379/v3/kv/put -d '{{"key": "YQ=="}}'
-            set -x; CLUSTER_TOKEN=production; : -H 'authorization: Bearer {MARK}-jwt'; exit 1""")
+            etcdctl put a 1; set -x; CLUSTER_TOKEN=production
+            : -H 'authorization: Bearer {MARK}-jwt'; exit 1""")
         said = self.quorate("run", self.write_scenario(self.RUNBOOK), "--verbose", "--", "sh", "script.sh", code=UNMET)
         for part in "Bearer $AUTH_TOKEN", "CLUSTER_TOKEN=production":
             self.assertIn(part, said)

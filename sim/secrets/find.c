@@ -284,6 +284,14 @@ void secrets_find_in_output(const char *line)
     if (depth > 0 && line[depth] == ' ') {
         secrets_find_in_script(line + depth, SECRETS_SEEN);
     }
+    const size_t name_len = strspn(line, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    if (name_len > 0 && line[name_len] == '=') {
+        secrets_find_in_setting(slice_of(line, name_len), text_trim(slice_str(line + name_len + 1)),
+                                SECRETS_SEEN);
+    } else if (strncmp(line, "export ", strlen("export ")) == 0 ||
+               strncmp(line, "declare -x ", strlen("declare -x ")) == 0) {
+        secrets_find_in_script(line, SECRETS_SEEN);
+    }
 }
 
 /* Kubernetes Secrets ----------------------------------------------------------------------------*/

@@ -177,6 +177,12 @@ class Scripts(Case):
         for part in "Bearer $AUTH_TOKEN", "CLUSTER_TOKEN=production":
             self.assertIn(part, said)
 
+    def test_a_script_that_prints_its_variables(self):
+        for command in "env", "export -p", "bash -c export":
+            self.write("script.sh", f"export MY_API_TOKEN={MARK}-own; {command} | grep MY_API; echo $MY_API_TOKEN; exit 1")
+            said = self.quorate("run", self.write_scenario(FAILING), "--verbose", "--", "sh", "script.sh", code=UNMET)
+            self.assertIn("$MY_API_TOKEN", said)
+
     def test_many_values_with_one_beginning_are_all_hidden(self):
         self.write("script.sh", f"set -x; for i in $(seq 300 -1 1); do LOCK_TOKEN={MARK}-$i; done; exit 1")
         said = self.quorate("run", self.write_scenario(FAILING), "--trace", "--", "sh", "script.sh", code=UNMET)

@@ -62,7 +62,8 @@ void secrets_find_in_entry(struct slice key, struct slice value);
 void secrets_find_in_request(const char *user, const char *password);
 /* Takes the arguments and variables of a program that a run executes, each with its NUL. */
 void secrets_find_in_exec(struct slice words);
-/* Takes a line that a program has printed. That of a shell with `set -x` is a command. */
+/* Takes a line that a program has printed. That of a shell with `set -x` is a command, and that
+ * of `env` or `export` a variable. */
 void secrets_find_in_output(const char *line);
 /* Takes the arguments of a program, which end with NULL. */
 void secrets_find_in_words(const char *const *words, enum secrets_scope scope);

@@ -256,7 +256,9 @@ const char *etcd_setting_of_mistyped(const char *variable, struct mem *mem)
 {
     struct slice rest = slice_str(variable);
     const struct slice prefix = slice_cut(&rest, '_');
-    if (!is_one_edit_apart(prefix, slice_str("ETCD")) || isdigit(prefix.ptr[prefix.len - 1])) {
+    const bool is_mistyped =
+        slice_eq_str(prefix, "etcd") || is_one_edit_apart(prefix, slice_str("ETCD"));
+    if (!is_mistyped || isdigit(prefix.ptr[prefix.len - 1])) {
         return NULL;
     }
     char *flag = text_copy_slice(mem, rest);

@@ -208,7 +208,13 @@ void check_applications(const struct facts *facts)
     }
     if (journal->instance_count > s->instance_count) {
         const struct together all = together_of(&journal->instances[s->instance_count], 1);
-        if (journal->instances[s->instance_count].left_child) {
+        if (journal->instances[s->instance_count].left_child && s->runbook) {
+            journal_add_caveat(
+                journal, CAVEAT_RUNBOOK_UNTESTED,
+                "the runbook exited without waiting for a child process, whose later "
+                "work is not tested; let it wait for that process, or end it",
+                1);
+        } else if (journal->instances[s->instance_count].left_child) {
             note_partly_tested(journal,
                                "the application exited without waiting for a child process");
         }

@@ -72,6 +72,7 @@ class Keys(Case):
 class Flaws(Case):
     def test_a_misspelt_variable_is_a_flaw_but_one_of_the_script_is_not(self):
         self.assert_fails(on("n1", setting("ETCD_SNAPSHOT_CONUT=77"), RESTART), ALONE, "flaw/ignored-setting", "CONUT")
+        self.assert_fails(on("n1", setting("etcd_snapshot_count=77"), RESTART), ALONE, "flaw/ignored-setting", "etcd_snapshot")
         self.once(on("n1", setting("ETCD_SNAPSHOT_COUNT=77"), setting("ETCD_RELEASE_CHANNEL=a"), RESTART), *ALONE)
 
     def test_a_mistyped_prefix_is_a_flaw_if_the_setting_is_lost(self):
@@ -133,6 +134,11 @@ class Gaps(Case):
     def test_a_process_that_outlasts_the_run_is_a_gap(self):
         self.assert_gap(on("n1", "touch /etc/a", "nohup sh -c 'sleep 900; rm -r /var/lib/etcd' >/dev/null 2>&1 &"), [ONE],
                         "still runs on n1")
+
+    def test_a_background_job_that_outlasts_the_script_is_a_gap(self):
+        job = "(sleep 2; etcdctl put late 1) & etcdctl put a 1\n"
+        self.assert_gap(job, [ONE], "without waiting for a child process")
+        self.once(job + "wait", ONE)
 
     def test_a_unit_that_cannot_run_at_the_reboot_has_to_be_declared(self):
         unit = "[Service]\\nType=oneshot\\nExecStart=/bin/true\\n[Install]\\nWantedBy=multi-user.target\\n"

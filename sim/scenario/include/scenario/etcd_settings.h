@@ -49,7 +49,7 @@ const char *etcd_setting_name(const char *flag);
 const struct etcd_setting *etcd_setting_of_key(const char *key, int version);
 /* Returns the setting whose name the text may be a misspelling of; NULL: none is near. */
 const char *etcd_setting_nearest(const char *text);
-/* For a variable such as TCD_NAME or ECTD_NAME, whose prefix is one edit from ETCD, returns the
+/* For a variable such as etcd_name, or TCD_NAME, whose prefix is one edit from ETCD, returns the
  * flag that follows it; otherwise NULL. ETCD1_NAME is no mistake, but a script's own variable. */
 const char *etcd_setting_of_mistyped(const char *variable, struct mem *mem);
 /* True if etcd reads the setting only when it creates or joins a cluster, so no state has it. */

@@ -40,6 +40,12 @@ static struct downtime_result result_of(struct journal *journal, const struct do
                    failure_time(journal, journal->zero_ns + journal->s->loads[group].until_ns));
         buf_add_str(&advice,
                     "remove the group's `for` or `until`, or leave that time out with `during`");
+    } else if (service == SERVICE_COUNT && group < journal->s->load_count &&
+               !journal->s->loads[group].open) {
+        buf_printf(&advice,
+                   "let %s send all the time at an `open` rate, as in `rate: 50/s open`, or leave "
+                   "that time out with `during`",
+                   scenario_group_name(journal->s, group));
     } else {
         buf_printf(&advice,
                    "let %s send all the time and more often, or leave that time out with `during`",

@@ -54,6 +54,37 @@ static void check_command(struct journal *journal, const struct step *step,
     }
 }
 
+/* True if the text is a part of the key, and the output has it only in the line with that key. */
+static bool is_only_in_key(const char *text, const char *key, const char *output)
+{
+    bool is_elsewhere = false;
+    for (struct slice rest = slice_str(output); rest.len > 0;) {
+        const struct slice line = text_line(&rest);
+        is_elsewhere |= !slice_eq_str(line, key) && text_find(line, text) >= 0;
+    }
+    return strstr(key, text) != NULL && strcmp(key, text) != 0 && !is_elsewhere;
+}
+
+/* `get` prints the key above the value, so a part of the key says nothing about the value. */
+static void check_contained_key(struct journal *journal, const struct step *step,
+                                const struct step_record *st)
+{
+    const struct ctl_action *ctl = &step->action.ctl;
+    if (!ctl_action_is(ctl, "get", NULL) || !st->checked || !st->met || st->output == NULL) {
+        return;
+    }
+    const struct text_list *texts = &st->expect->contains;
+    for (size_t i = 0; i < texts->count; i++) {
+        if (is_only_in_key(texts->items[i], ctl_action_argument(ctl), st->output)) {
+            fail_unchecked(
+                journal, step->at,
+                text_printf(journal->mem, "the output contains \"%s\" only as a part of the key",
+                            texts->items[i]),
+                "correct the expected value; if the key only has to exist, name all of it");
+        }
+    }
+}
+
 /* True if the endpoints of the call are members that do not serve, or may be cut off. */
 static bool has_unavailable_endpoints(const struct journal *journal, const struct call *call,
                                       int64_t time_ns)
@@ -295,6 +326,7 @@ void check_untested(const struct facts *facts)
         }
         if (step->action.kind == ACTION_CTL && step->expect.present) {
             check_command(journal, step, &journal->steps[i]);
+            check_contained_key(journal, step, &journal->steps[i]);
             check_unnamed_error(journal, step, &journal->steps[i]);
             check_last_firing(journal, step, &journal->steps[i]);
         }

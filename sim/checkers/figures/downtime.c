@@ -364,7 +364,8 @@ struct downtime downtime_untried(struct downtime_query q, int64_t *share)
     struct finding f = find(&q, false);
     ARRAY_EACH (period, f.joined) {
         const struct downtime d = clipped(&f, period);
-        if (query_is_untried(&any, d.from_ns, d.from_ns + d.ns)) {
+        if (query_is_untried(&any, d.from_ns, d.from_ns + d.ns) ||
+            query_is_held_back(&any, d.from_ns, d.from_ns + d.ns)) {
             sum_ns += d.ns;
             found = d.ns > found.ns ? d : found;
         }

@@ -43,6 +43,24 @@ bool query_is_untried(const struct downtime_query *q, int64_t from_ns, int64_t t
     return to_ns - tried_until_ns > UNTRIED_NS;
 }
 
+bool query_is_held_back(const struct downtime_query *q, int64_t from_ns, int64_t to_ns)
+{
+    const struct scenario *s = q->journal->s;
+    if (q->group >= s->load_count || s->loads[q->group].open || s->loads[q->group].recorded) {
+        return false;
+    }
+    int64_t sent_ns = from_ns;
+    ARRAY_EACH (op, q->journal->ops) {
+        if (op->call_ns < to_ns && query_has_request(q, op)) {
+            if (op->call_ns - sent_ns > UNTRIED_NS) {
+                return true;
+            }
+            sent_ns = MAX(sent_ns, op->call_ns);
+        }
+    }
+    return to_ns - sent_ns > UNTRIED_NS;
+}
+
 /* Doubts ----------------------------------------------------------------------------------------*/
 
 static void add_doubt(const struct journal *journal, int64_t from_ns, int64_t to_ns,

@@ -127,6 +127,19 @@ class Steps(GapsCase):
         self.assert_passes(keys % (2, "", ", expect: {contains: FAILURE}"))
         self.assert_passes(keys % (2, "put c 1\\n", ""))
 
+    def test_a_part_of_the_key_does_not_stand_in_for_the_value(self):
+        keys = "timeline: [{ctl: put /app/ready %s}, {ctl: get /app/ready, expect: {contains: %s}}]"
+        self.assert_gap(keys % ("starting", "ready"), "only as a part of the key")
+        self.assert_passes(keys % ("ready", "ready"))
+        self.assert_passes(keys % ("starting", "/app/ready"))
+
+    def test_a_closed_loop_does_not_meet_a_share_by_waiting(self):
+        keys = ("leader: n1\nload: {rate: 50/s, timeout: 5s}\ntimeline: [{at: 1s, pause: [n1, n2], for: %s}]\nuntil: 10s\n"
+                "expect: [{at: end, served: '>= %d%%'}]")
+        self.assertIn("`open` rate", self.outputs(keys % ("3s", 99), UNDECIDED)[0])
+        self.assert_passes(keys % ("3s", 30))
+        self.assert_passes(keys % ("300ms", 99))
+
     def test_not_all_expectations_may_end_before_the_first_fault(self):
         keys = CLUSTER + "timeline: [{at: 2s, crash: n3, for: 1s}]\nexpect: [{during: 0s .. 2s, writes: must}%s]"
         self.assert_gap(keys % "", "all expectations end before the first fault")

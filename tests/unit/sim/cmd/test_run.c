@@ -339,9 +339,9 @@ static void test_a_run_that_does_nothing_is_stalled(void **state)
     write_file("idle.yaml", "version: 2\nscenario: idle\n"
                             "members: {node01: {peer: 192.168.0.61:2380}}\n"
                             "timeline:\n  - {at: 1s, crash: node01}\nsettle: none\n");
-    assert_int_equal(quorate("run idle.yaml"), 3);
+    assert_int_equal(quorate("run idle.yaml"), 6);
     assert_says("the scenario has no expectation, and no request was acknowledged");
-    assert_says("verdict: stalled on ");
+    assert_says("verdict: undecided on ");
 }
 
 static void test_puts_over_the_quota_are_not_a_stall(void **state)

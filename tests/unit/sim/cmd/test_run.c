@@ -333,7 +333,7 @@ static void test_interval_without_requests_is_undecided(void **state)
     assert_says("verdict: undecided on ");
 }
 
-static void test_a_run_that_does_nothing_is_stalled(void **state)
+static void test_a_run_that_does_nothing_is_undecided(void **state)
 {
     (void)state;
     write_file("idle.yaml", "version: 2\nscenario: idle\n"
@@ -389,10 +389,10 @@ static void test_flags_refused_by_quorated_are_mistakes_and_the_reason_is_shown(
     write_file("no.yaml",
                "version: 2\nscenario: no\nmembers: [n1]\nboot: cold\nflags: {pre-vote: no}\n"
                "timeline: [{at: 0s, start: n1}]\nuntil: 5s\n");
-    assert_int_equal(quorate("run no.yaml"), 3);
+    assert_int_equal(quorate("run no.yaml"), 6);
     assert_says("exits by itself, code 2");
     assert_says("                   invalid boolean value \"no\" for -pre-vote: parse error\n");
-    assert_int_equal(quorate("run no.yaml --trace"), 3);
+    assert_int_equal(quorate("run no.yaml --trace"), 6);
     assert_says("  n1  stderr   invalid boolean value \"no\" for -pre-vote: parse error  <");
     write_file("step.yaml", "version: 2\nscenario: step\nmembers: [n1, n2, n3]\ntimeline:\n"
                             "  - {at: 1s, crash: n3}\n"
@@ -556,7 +556,7 @@ int main(void)
         cmocka_unit_test(test_a_mistyped_flag_is_invalid_unless_it_is_expected),
         cmocka_unit_test(test_missing_output_and_missing_events_are_shown),
         cmocka_unit_test(test_interval_without_requests_is_undecided),
-        cmocka_unit_test(test_a_run_that_does_nothing_is_stalled),
+        cmocka_unit_test(test_a_run_that_does_nothing_is_undecided),
         cmocka_unit_test(test_puts_over_the_quota_are_not_a_stall),
         cmocka_unit_test(test_mistakes_are_invalid),
         cmocka_unit_test(test_flags_refused_by_quorated_are_mistakes_and_the_reason_is_shown),

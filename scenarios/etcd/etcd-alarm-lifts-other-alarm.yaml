@@ -9,6 +9,7 @@ leader: n1
 timeline:
   - at: 0s
     via: n1
+    optional: true    # without the bug, the Put is refused
     calls:
       - Alarm: {action: ACTIVATE, memberID: 7, alarm: NOSPACE}
       - Alarm: {action: ACTIVATE, memberID: 7, alarm: CORRUPT}

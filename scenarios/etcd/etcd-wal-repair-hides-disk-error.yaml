@@ -9,6 +9,6 @@ timeline:
   - {at: 0s, ctl: put a 1}
   - {at: 100ms, disk: {member: n1, tear: 100%, slow: 30ms}, for: 200ms}
   - {at: 100ms, calls: {Put: {key: torn, value: {bytes: 100000}}, times: 8, at-once: 8, timeout: 200ms}}
-  - {at: 110ms, power-off: {member: n1, op: sync, file: wal, within: 500ms}, for: 400ms}
-  - {at: 500ms, disk: {member: n1, full: 4KiB}, for: 500ms}
+  - {at: 110ms, power-off: {member: n1, op: sync, file: wal, within: 500ms}, for: 400ms, optional: true}
+  - {at: 500ms, disk: {member: n1, full: 4KiB}, for: 500ms, optional: true}
 until: 1s

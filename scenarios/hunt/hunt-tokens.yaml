@@ -15,6 +15,7 @@ timeline:
   - {ctl: user grant-role root root}
   - {ctl: auth enable}
   - at: 1s
+    expect: error
     calls: [Range: {key: a}, Put: {key: b}, DeleteRange: {key: b}, Txn: {compare: [{key: a}]}, Compact: {revision: 1},
             LeaseGrant: {ID: 8, TTL: 600}, LeaseTimeToLive: {ID: 7, keys: true}, LeaseLeases: {}, LeaseRevoke: {ID: 7},
             MemberList: {}, Alarm: {}, Status: {}, HashKV: {}, Defragment: {}, UserList: {}, RoleList: {}]

@@ -93,7 +93,7 @@ timeline:
   - {if: receiver == new, start: n5}
   - {after: 400ms}
   - {when: "joined(${member})", within: 20s, transfer: "${member}"}
-  - {after: 50ms, calls: "${use}", via: "${member}", as: use}
+  - {after: 50ms, calls: "${use}", via: "${member}", as: use, optional: true}    # some calls are to be refused
   # The new leader has to accept the added member, and to refuse the removed one.
   - {if: state == members and receiver == follower, start: n4}
   - {if: state == no-members, start: n4}

@@ -28,7 +28,7 @@ static const char body[] =
     "n2]`.\n"
     "# Every run checks their responses, and that no acknowledged write is lost.\n"
     "load:\n"
-    "  - {name: app, clients: 2, rate: 20/s, mix: {put: 1, get: 3}, timeout: 2s, retries: 3}\n"
+    "  - {name: app, clients: 2, rate: 20/s open, mix: {put: 1, get: 3}, timeout: 2s, retries: 3}\n"
     "  # - {name: big, rate: 1/s, keys: 50, values: 9KiB, mix: {put: 5, delete: 1, list: 1}, "
     "until: 9s}\n"
     "  # - {name: owner, hold: lease, ttl: 10s}    # or hold: lock; or hold: watch, without ttl\n"

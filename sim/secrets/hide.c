@@ -133,6 +133,9 @@ static bool is_doubled_quote(struct slice text, const char *value)
 static size_t value_length(struct slice text, const char *value)
 {
     size_t len = 0;
+    if (text.len == 0) {
+        return 0;
+    }
     if (text.ptr[0] != (uint8_t)value[0] &&
         (isalnum((uint8_t)value[0]) || !is_among(text.ptr[0], ESCAPE_STARTS))) {
         return 0;

@@ -12,8 +12,8 @@ struct form {
 
 static ARRAY(struct form) forms;
 
-/* Returns the first form in a range whose byte at `depth` is at least `byte`. All forms of the range
- * have the same bytes before that. */
+/* Returns the first form in a range whose byte at `depth` is at least `byte`. All forms of the
+ * range have the same bytes before that. */
 static size_t first_from(size_t low, size_t high, size_t depth, unsigned byte)
 {
     while (low < high) {

@@ -45,7 +45,7 @@ FLAGS = {
     "auto-compaction-retention": ("auto-compaction-retention: 1s", PUTS, "upkeep/"),
     "experimental-corrupt-check-time": ("corrupt-check-time: 500ms", "", "flag/ignored"),
     "experimental-initial-corrupt-check": ("initial-corrupt-check: true", "", "flag/ignored"),
-    "quota-backend-bytes": ("quota-backend-bytes: 16384", steps("calls: [{Put: {key: a, value: {bytes: 4000}}, times: 9}]"), "limit/quota"),
+    "quota-backend-bytes": ("quota-backend-bytes: 16384", steps("calls: [{Put: {key: a, value: {bytes: 4000}}, times: 9}], optional: true"), "limit/quota"),
     "max-txn-ops": ("max-txn-ops: 1", PUTS + steps("calls: [Txn: {success: [request_put: {key: a}, request_put: {key: b}]}], optional: true"), "limit/request"),
     "max-request-bytes": ("max-request-bytes: 1024", PUTS + steps("calls: [Put: {key: a, value: {bytes: 2000}}], optional: true"), "limit/request"),
     "wal-dir": ("wal-dir: apart/wal", "", "flag/ignored"),

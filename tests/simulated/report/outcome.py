@@ -219,7 +219,7 @@ class BuiltIn(Case):
 
     def test_calls_that_took_effect_are_not_called_refused(self):
         file = self.scenario("at: 1s, calls: [{Put: {key: a}, times: 2}, {Put: {key: a, lease: 7}}], expect: {outcome: refused}",
-                             "calls: [{Range: {key: a}}, {Put: {key: a, lease: 7}}]")
+                             "calls: [{Range: {key: a}}, {Put: {key: a, lease: 7}}], expect: error")
         self.assertRegex(self.stdout("run", file), r"(?s) partly .*2 of 3 calls succeeded.* refused .*1 of 2 calls")
         commands = self.json("run", file)["commands"]
         self.assertEqual([command["outcome"] for command in commands], ["unknown", "refused"])

@@ -14,6 +14,7 @@
 #include "scenario/date.h"
 #include "scenario/given_secrets.h"
 #include "scenario/runbook_effect.h"
+#include "secrets/secrets.h"
 #include "server/flags.h"
 #include "target/arch_variable.h"
 
@@ -58,7 +59,9 @@ static int check_variable(const struct target *target, const char *assignment, s
 {
     const char *name = mem_strdup(why->mem, assignment, strcspn(assignment, "="));
     const char *flag = settings_intended_flag(why->mem, name);
-    const bool is_for_etcd = flag != NULL || slice_starts_with(slice_str(name), "ETCD_");
+    /* etcd takes no password from its environment, so ETCD_ROOT_PASSWORD is that of an image. */
+    const bool is_for_etcd = flag != NULL || (slice_starts_with(slice_str(name), "ETCD_") &&
+                                              !secrets_name_marks_one(slice_str(name)));
     const bool is_for_other_cpus = strcmp(name, ARCH_VARIABLE) == 0;
     if (!target->etcd || !is_for_etcd || is_for_other_cpus || target_names_variable(target, name)) {
         return 0;

@@ -46,7 +46,7 @@ class Case(BaseCase):
 class Options(Case):
     def test_no_report_has_a_variable_of_the_members(self):
         scenario = self.write_scenario(FAILING + "expect: [{at: end, elections: 5}]")
-        options = "--on=sim:etcd", "--env", f"A=1,DB_PASSWORD={ODD}"
+        options = "--on=sim:etcd", "--env", f"A=1,DB_PASSWORD={ODD}", "--env", f"ETCD_ROOT_PASSWORD={MARK}-root"
         said = self.quorate("campaign", scenario, *options, "--seeds=1..1", "--jobs=1", "--db=r.db", "--junit=junit.xml",
                             "--annotate", code=UNMET)
         self.assertIn('DB_PASSWORD="$DB_PASSWORD"', said)

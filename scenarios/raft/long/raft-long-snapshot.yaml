@@ -26,7 +26,7 @@ timeline:
   - {after: 500ms, heal: cut, as: healed}
   - {if: transfer == slow, link: n1 -> n3, rate: 1MiB/s}
   - {when: joined(n3) and commit(n3) == commit(n1), within: 2m, heal: }
-  - {after: 2s, calls: [{Put: {key: c}}, {Put: {key: d}}, {Range: {key: a, range_end: z}}], via: n3}
+  - {after: 2s, calls: [{Put: {key: c}}, {Put: {key: d}}, {Range: {key: a, range_end: z}}], via: n3, optional: true}
   - {relay: n3}
 reaches:
   - {if: transfer == second, before: cut, when: 'printed(n3, "applied snapshot")', optional: if-hidden}

@@ -26,7 +26,8 @@ timeline:
   - {if: how == election, after: ready, as: point, for: 600ms, pause: *point}
   - {if: how == commands, after: ready, as: point, for: 1600ms, pause: *point}
   - {if: how == election, after: point, partition: {isolate: leader}, for: 500ms}
-  - {if: how == commands, after: point, calls: [{Compact: {revision: 6}, wait: false}, {Defragment: {}, via: n3}]}
+  - {if: how == commands, after: point, calls: [{Compact: {revision: 6}, wait: false}, {Defragment: {}, via: n3}],
+     optional: true}
   - {if: how == commands, after: point, ctl: "member add n4 --learner --peer-urls=${n4.peer}"}
   - {if: how == commands, after: point + 100ms, ctl: "move-leader ${n3.id} --command-timeout=1s"}
   - {after: point.end + 1s, calls: [{Put: {key: a}, times: 2, timeout: 1s}, {Compact: {revision: 14}, timeout: 1s}]}

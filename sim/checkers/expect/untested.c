@@ -186,7 +186,7 @@ static void check_interval(struct journal *journal, const struct interval_expect
 }
 
 /* True if the scenario says what has to hold at some time after `time_ns`. An interval that ends at
- * a step says itself how it relates to the faults. */
+ * the label of a step counts too, because its author has placed it relative to that step. */
 static bool expects_anything_after(const struct journal *journal, int64_t time_ns)
 {
     const struct scenario *s = journal->s;

@@ -15,8 +15,8 @@ bool query_meets_alarm(const struct downtime_query *q, const struct call *call);
 /* True if the query's group had no request open for more than UNTRIED_NS of this time. Only
  * requests for the query's service count, or all if that is SERVICE_COUNT. */
 bool query_is_untried(const struct downtime_query *q, int64_t from_ns, int64_t to_ns);
-/* Likewise for a closed-loop group, also while it waits: it then omits the requests that would
- * fail. */
+/* True if the query's group is closed-loop, and sent no new request for more than UNTRIED_NS of
+ * this time. While it waits for a response, it omits the requests that would fail. */
 bool query_is_held_back(const struct downtime_query *q, int64_t from_ns, int64_t to_ns);
 
 /* Returns those of the times within the timeline that are untried. The caller frees the items. */

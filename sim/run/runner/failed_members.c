@@ -1,5 +1,6 @@
 /* Exempts the steps whose commands could not be served for lack of a member, if the exit of that
- * member is itself a failure of the run. Whoever accepts that exit need not accept each step. */
+ * member is itself a failure of the run. If --known accepts that exit, the steps that failed
+ * because of it need no entries of their own. */
 #include "base/each.h"
 #include "base/text.h"
 #include "journal/endpoints.h"

@@ -27,7 +27,7 @@ static bool has_asked_for_lease(const struct timeline *t)
 
 /* True if the error depends on the health of the cluster or on time, and not only on its data. A
  * driver does not tell the difference. */
-static bool is_passing_error(const struct timeline *t, struct slice error)
+static bool is_transient_error(const struct timeline *t, struct slice error)
 {
     static const int errors[] = {
         ERR_ETCD_UNHEALTHY,   ERR_ETCD_NOT_ENOUGH_STARTED, ERR_ETCD_LEARNER_NOT_READY,
@@ -69,11 +69,11 @@ static bool has_failed_by_chance(const struct timeline *t, const struct op *op)
     }
     return op->outcome != LOAD_OK && op->return_ns >= fault_ns &&
            ((op->outcome == LOAD_UNKNOWN && !op->partly_refused) ||
-            is_passing_error(t, slice_str(op->result)));
+            is_transient_error(t, slice_str(op->result)));
 }
 
-/* True if chance may have left other data than the written steps make: through a random command, a
- * damaged disk, or an earlier command that has failed by chance. */
+/* True if the data may differ from what the written steps produce, because of a random command, a
+ * damaged disk, or an earlier command that a random fault may have made fail. */
 static bool has_unplanned_data(const struct timeline *t, const struct step_state *st)
 {
     for (size_t i = 0; i < t->s->step_count; i++) {
@@ -97,7 +97,7 @@ static bool has_unplanned_data(const struct timeline *t, const struct step_state
 static bool is_explained(const struct timeline *t, const struct step_state *st, struct slice error)
 {
     return has_unplanned_data(t, st) ||
-           (is_passing_error(t, error) && first_unplanned_fault_ns(t) != INT64_MAX);
+           (is_transient_error(t, error) && first_unplanned_fault_ns(t) != INT64_MAX);
 }
 
 /* True if an earlier attempt of the call may have had its effect. */

@@ -145,7 +145,8 @@ static _Noreturn void fail_to_connect(const struct frame_session *session, const
             (const char *[]){"ssh: connect to host ", host, " port ", port, ": ", why, NULL});
 }
 
-/* An endless input, such as that of `yes`, has more for the next reader. */
+/* Tells the kernel that ssh has consumed text from its input, unless that input seems endless, as
+ * that of `yes` is. */
 static void mark_drained_input(const char *host)
 {
     if (pump.has_read_text && (pump.has_read_end || pump.read_bytes < PIECE_BYTES)) {

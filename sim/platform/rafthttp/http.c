@@ -6,12 +6,15 @@
 #include "http1/parser.h"
 #include "impl.h"
 
-/* Returns 1 for a message without a length, which tells the parser that it has no body. */
+/* Returns 1 to tell the parser that the message has no body, as one without a length has none. */
 static int on_head(http_parser *parser)
 {
     struct http_reader *r = parser->data;
-    r->left = parser_content_length(parser);
-    r->state = (parser->flags & F_CHUNKED) != 0 ? HTTP_BETWEEN_CHUNKS : HTTP_IN_BODY;
+    const unsigned status = parser->status_code; /* 0 in a request */
+    r->is_bodiless = r->is_for_head || status / 100 == 1 || status == 204 || status == 304;
+    const bool has_chunks = (parser->flags & F_CHUNKED) != 0 && !r->is_bodiless;
+    r->left = r->is_bodiless ? 0 : parser_content_length(parser);
+    r->state = has_chunks ? HTTP_BETWEEN_CHUNKS : HTTP_IN_BODY;
     return r->state == HTTP_IN_BODY && r->left == 0;
 }
 

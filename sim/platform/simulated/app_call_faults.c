@@ -16,6 +16,10 @@ struct wire {
     struct observer listener;
     struct passing_call call;
     enum native_passage passage;
+    /* The traffic_call_number of the last call whose response should pass as a whole, and of the
+     * last one that has got a response. */
+    uint64_t awaited;
+    uint64_t responded;
     bool is_over; /* it was reset, or the program has closed it */
 };
 
@@ -46,6 +50,7 @@ static void await_response(const struct passing_call *call)
     struct wire *w = wire_of(call);
     w->native->is_undecided =
         traffic_request(w->traffic).verb.len > 0 && call->event->method != &client_snapshot;
+    w->awaited = w->native->is_undecided ? traffic_call_number(call->event->call) : w->awaited;
 }
 
 static void on_call(struct observer *observer, const struct client_event *event)
@@ -59,7 +64,10 @@ static void on_call(struct observer *observer, const struct client_event *event)
     if (w->sim->detached || event->kind == CLIENT_NOTE || event->kind == CLIENT_SENT) {
         return;
     }
-    w->native->is_undecided &= is_request;
+    if (!is_request) {
+        w->native->is_undecided = false;
+        w->responded = traffic_call_number(event->call);
+    }
     w->call.event = event;
     w->call.can_be_hit = is_here && !w->is_over;
     if (filter != NULL && w->call.member != NULL && event->method != NULL) {
@@ -123,6 +131,8 @@ void call_faults_intercept(struct native_tap *tap, struct native_connection *c,
     }
     struct wire *w = own->wire;
     w->passage = passage;
+    /* With pipelining, the response to an earlier call has ended the wait. */
+    c->is_undecided |= passage == NATIVE_ARRIVES && w->awaited > w->responded;
     if (passage == NATIVE_ENDS) {
         stop_reading(w);
         watch_filter_end(sim, c);

@@ -6,6 +6,7 @@
 #include "platform/call_filter.h"
 
 struct app_connection {
+    struct simulated *sim;
     struct traffic *traffic; /* NULL: its calls are not read */
     bool has_bytes;          /* other than those of a TLS handshake */
     bool awaits_settings;    /* it has begun HTTP/2, and the member has not */

@@ -189,6 +189,11 @@ static void report_if_waiting(void *data, struct native_connection *c)
     if (stage_of(c, own) != IS_CONNECTED && report(sim, c, stage_of(c, own), false)) {
         own->was_reported = true;
     }
+    /* A program that has stopped to read causes no event that would report its pause. */
+    if (own->traffic != NULL) {
+        traffic_note_backlog(own->traffic, c->unread_ns);
+        traffic_report_pauses(own->traffic);
+    }
 }
 
 void dials_report_waiting(struct platform *platform)

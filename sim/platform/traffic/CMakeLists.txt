@@ -1,1 +1,1 @@
-quorate_module(traffic DEPS base LIBS client engine pb rafthttp PkgConfig::JSON_C PkgConfig::NGHTTP2)
+quorate_module(traffic DEPS base LIBS client engine http pb rafthttp PkgConfig::JSON_C PkgConfig::NGHTTP2 PkgConfig::ZLIB)

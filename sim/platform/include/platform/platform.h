@@ -342,7 +342,7 @@ struct slice task_output(const struct task *task, enum env_output from);
 /* Appends the stacks of the process; false: they cannot be had. Only platform_finish may follow. */
 bool task_stacks(struct task *task, struct buf *out);
 /* Has external programs that are still trying to connect report REPORT_UNREACHED for the time so
- * far, and not again. */
+ * far, and not again. Their listeners also learn which calls are paused. */
 void platform_report_dials(struct platform *platform);
 /* Has an external program report REPORT_CONNECTION_END for the broken connections that it has not
  * closed. The run is not influenced. */

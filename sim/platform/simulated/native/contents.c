@@ -98,6 +98,16 @@ void contents_show(struct connection *connection, bool written, struct slice byt
     }
 }
 
+void contents_note_backlog(struct connection *connection)
+{
+    struct native_tap *tap = tap_of(connection);
+    if (tap != NULL && tap->backlog != NULL) {
+        struct turn *turn = turn_enter(NULL);
+        tap->backlog(tap, &connection->tapped);
+        turn_leave(turn);
+    }
+}
+
 void contents_end(struct connection *connection)
 {
     struct native_tap *tap = tap_of(connection);

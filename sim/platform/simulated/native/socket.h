@@ -62,6 +62,8 @@ void contents_show(struct connection *connection, bool written, struct slice byt
 void contents_receive(struct connection *connection, struct slice bytes);
 /* Appends the delayed messages that are due at this time. */
 void contents_release(struct connection *connection, int64_t due_ns);
+/* Tells the tap of `unread_ns`. */
+void contents_note_backlog(struct connection *connection);
 /* Tells the tap that the connection has ended. */
 void contents_end(struct connection *connection);
 void contents_free(struct connection *connection);

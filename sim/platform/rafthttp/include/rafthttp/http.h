@@ -15,8 +15,10 @@ struct http_reader {
         HTTP_UNTIL_CLOSE, /* the caller sets it for a response that has a body, but no length */
         HTTP_AT_END
     } state;
-    struct buf head; /* complete from HTTP_BEGIN until HTTP_END */
-    uint64_t left;   /* bytes of the body or the chunk */
+    struct buf head;  /* complete from HTTP_BEGIN until HTTP_END */
+    uint64_t left;    /* bytes of the body or the chunk */
+    bool is_for_head; /* the caller sets it for a response to HEAD */
+    bool is_bodiless; /* it is such a response, or its status allows no body (RFC 9112, 6.3) */
     struct parser *parser;
 };
 

@@ -33,11 +33,13 @@ static const struct slice json[] = {
           "POST /v3/auth/authenticate HTTP/1.1\r\nContent-Length: 21\r\n\r\n"
           "{\"password\":\"secret\"}"),
     BYTES("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+          "17\r\n{\"result\":{\"ID\":\"12\"}}\n\r\n0\r\n\r\n"
+          "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
           "11\r\n{\"token\":\"mine\"}\n\r\n0\r\n\r\n")};
 /* A put of the JSON API, and a request for a page whose response has no body. */
 static const struct slice json_in_frames[] = {
     BYTES("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-          "\0\0\x0c\x01\x04\0\0\0\x01\x04\x0a/v3/kv/put"
+          "\0\0\x0d\x01\x04\0\0\0\x01\x83\x04\x0a/v3/kv/put"
           "\0\0\x0e\x00\x01\0\0\0\x01{\"key\":\"YQ==\"}"
           "\0\0\x09\x01\x05\0\0\0\x03\x04\x07/health"),
     BYTES("\0\0\x01\x01\x04\0\0\0\x01\x88"
@@ -94,6 +96,7 @@ static void test_lines_do_not_depend_on_how_the_bytes_are_split(void **state)
         read_sides(json, piece,
                    "request to n1: LeaseKeepAlive ID=12\n"
                    "request to n1: /v3/auth/authenticate\n"
+                   "answer from n1: LeaseKeepAlive ID=12\n"
                    "answer from n1: /v3/auth/authenticate\n");
     }
 }
@@ -192,7 +195,8 @@ static void test_refusals_below_the_api_are_no_service(void **state)
     static const struct slice put =
         BYTES(PREFACE "\0\0\x29\x01\x04\0\0\0\x01\x04\x14/etcdserverpb.KV/Put" IS_GRPC
                       "\0\0\x05\x00\x01\0\0\0\x01\0\0\0\0\0");
-    static const struct slice status_ok = BYTES("\0\0\x0f\x01\x05\0\0\0\x01\0\x0bgrpc-status\x01"
+    static const struct slice status_ok = BYTES("\0\0\x05\0\0\0\0\0\x01\0\0\0\0\0"
+                                                "\0\0\x0f\x01\x05\0\0\0\x01\0\x0bgrpc-status\x01"
                                                 "0");
     static const struct slice not_found = BYTES("\0\0\x01\x01\x05\0\0\0\x01\x8d");
     static const struct slice goaway = BYTES("\0\0\x08\x07\0\0\0\0\0\0\0\0\0\0\0\0\0");

@@ -1,1 +1,1 @@
-quorate_tests(LIBS traffic engine client env)
+quorate_tests(LIBS traffic engine client env PkgConfig::ZLIB)

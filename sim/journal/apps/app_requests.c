@@ -476,7 +476,9 @@ static void end_call(struct app_decoder *d, struct open_call *call,
         struct app_request *request =
             &d->view->requests.list.items[call->requests.items[call->next]];
         bool was_interrupted = d->stopped_ns != 0 && request->sent_ns <= d->stopped_ns;
-        bool stopped_waiting = is_abandoned && (was_interrupted || app_request_waits(request));
+        bool is_unread = event->status == GRPC_UNKNOWN; /* see traffic_listen */
+        bool stopped_waiting =
+            is_abandoned && (was_interrupted || is_unread || app_request_waits(request));
         end_request(d, call, stopped_waiting ? APP_PENDING : result,
                     stopped_waiting ? NULL : error);
         request->is_denied |=

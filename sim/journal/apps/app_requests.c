@@ -529,6 +529,15 @@ bool apps_had_open_call(const struct journal *journal, size_t member, int64_t si
     return false;
 }
 
+static void note_websocket(struct app_decoder *d, const struct client_event *note)
+{
+    const size_t member =
+        note->method == &client_watch ? member_index_at(d, address_of(note)) : SIZE_MAX;
+    if (member != SIZE_MAX) {
+        d->view->requests.websocket_watch_ns[member] = journal_now(d->journal);
+    }
+}
+
 static void on_call(struct observer *observer, const struct client_event *event)
 {
     struct app_decoder *d = container_of(observer, struct app_decoder, listener);
@@ -547,7 +556,8 @@ static void on_call(struct observer *observer, const struct client_event *event)
         return;
     }
     if (event->kind == CLIENT_NOTE && event->status == GRPC_UNKNOWN) {
-        d->view->requests.has_unread_connection = true; /* its bytes are not HTTP */
+        d->view->requests.has_unread_connection = true;
+        note_websocket(d, event);
     } else if (event->kind == CLIENT_NOTE && event->status != GRPC_OK) {
         d->view->requests.was_refused_page = true;
     } else if (event->kind == CLIENT_NOTE) {

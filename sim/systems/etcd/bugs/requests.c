@@ -2,12 +2,18 @@
 #include "evidence.h"
 #include "journal/http_requests.h"
 
-/* True if the member's process has accepted a WebSocket for a watch, or has not responded to a
- * malformed watch request. */
+/* True if the member's process has got a WebSocket for a watch, from an application or a workload,
+ * or has not responded to a malformed watch request. */
 static bool has_odd_watch(const struct journal *journal, size_t member, int64_t time_ns)
 {
     const struct incident *process =
         incident_during(journal->incidents, INCIDENT_PROCESS, member, INT64_MIN, time_ns);
+    for (size_t i = 0; others_requests(journal, i) != NULL; i++) {
+        const int64_t opened_ns = others_requests(journal, i)->websocket_watch_ns[member];
+        if (opened_ns != 0 && opened_ns >= process->from_ns) {
+            return true;
+        }
+    }
     ARRAY_EACH (response, journal->client_checks) {
         const struct client_check *sent = journal_request_of(journal, response);
         if (sent == NULL || sent->time_ns < process->from_ns) {

@@ -260,6 +260,11 @@ static void list_missed(struct timeline *t, size_t index)
         why = text_printf(t->mem, "only %llu such call%s came", (unsigned long long)matches,
                           text_plural(matches));
     }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        if (journal->instances[i].requests.has_unread_connection) {
+            why = "it may be among the calls that could not be read";
+        }
+    }
     /* A failure that has ended the timeline early is the result of the run. */
     const bool has_failed =
         (journal->timeline_incomplete || journal->cut_short) && journal->failures.count > 0;

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/map.h"
 #include "client/event.h"
 #include "engine/engine.h"
 #include "env/observer.h"
@@ -56,6 +57,25 @@ static void on_line(struct engine_sink *sink, const struct engine_line *line)
     buf_printf(&((struct lines *)sink)->text, "%s %s\n", line->kind, line->text);
 }
 
+struct open_calls {
+    struct observer observer;
+    struct map calls;
+};
+
+/* Each call is queued before its other events, and has none after its end. */
+static void check_order(struct observer *observer, const struct client_event *event)
+{
+    struct map *calls = &((struct open_calls *)observer)->calls;
+    const uintptr_t call = (uintptr_t)event->call;
+    if (event->kind == CLIENT_QUEUED) {
+        assert_null(map_put(calls, call, calls));
+    } else if (event->kind == CLIENT_FINISHED || event->kind == CLIENT_ABANDONED) {
+        assert_non_null(map_remove(calls, call));
+    } else if (event->kind != CLIENT_NOTE) {
+        assert_non_null(map_get(calls, call));
+    }
+}
+
 /* Reads both sides in pieces of this size, and checks the lines unless `expected` is NULL. */
 static void read_sides(const struct slice *sides, size_t piece, const char *expected)
 {
@@ -65,6 +85,9 @@ static void read_sides(const struct slice *sides, size_t piece, const char *expe
     engine_init(&engine, mem_pool_mem(pool), 1);
     engine.sink = &lines.sink;
     struct traffic *traffic = traffic_new(mem_pool_mem(pool), &engine, 1, "n1");
+    struct open_calls open = {.observer.call = check_order};
+    map_init(&open.calls, mem_pool_mem(pool));
+    traffic_listen(traffic, &open.observer, "");
     for (size_t side = 0; side < 2; side++) {
         for (struct slice rest = sides[side]; rest.len > 0; rest = slice_from(rest, piece)) {
             if (!traffic_read(traffic, side == 1,
@@ -77,6 +100,7 @@ static void read_sides(const struct slice *sides, size_t piece, const char *expe
         assert_string_equal(buf_cstr(&lines.text), expected);
     }
     traffic_free(traffic);
+    assert_int_equal(open.calls.count, 0);
     mem_pool_free(pool);
 }
 
@@ -130,7 +154,7 @@ static void test_changed_bytes_do_no_harm(void **state)
     struct rng rng = rng_stream(1, "traffic", 0);
     (void)state;
     for (int round = 0; round < 5000; round++) {
-        const struct slice *given = round % 2 == 0 ? grpc : json;
+        const struct slice *given = (const struct slice *[]){grpc, json, json_in_frames}[round % 3];
         uint8_t bytes[2][256];
         struct slice sides[2];
         for (size_t i = 0; i < 2; i++) {

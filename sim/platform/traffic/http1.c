@@ -47,7 +47,9 @@ static const char *read_request_part(struct traffic *t, enum http_part part, str
     }
     if (t->sending != NULL && part == HTTP_BODY) {
         exchange_add_body(t, t->sending, false, body);
+        pauses_set_open_body(t, t->sending, t->sending->state == REPORTED_BEGIN);
     } else if (t->sending != NULL) {
+        pauses_set_open_body(t, t->sending, false);
         exchange_end_body(t, t->sending, false);
         t->sending = NULL;
     }

@@ -2,6 +2,7 @@
  * its closing brace, and what follows the only request of a call is ignored. */
 #include "base/macros.h"
 #include "base/text.h"
+#include "engine/engine.h"
 #include "impl.h"
 
 #define WHY_REQUEST  "a JSON request could not be converted"
@@ -22,12 +23,23 @@ static bool convert(const struct exchange *x, bool answer, struct slice text, st
     return message_of_json(newer != NULL ? newer : api_method_type(x->api, answer), text, out);
 }
 
+/* Go's server of HTTP/1 discards the rest of a body before it sends the first response, while the
+ * gateway still reads requests from it. */
+static bool may_be_discarded(const struct traffic *t, const struct exchange *x)
+{
+    return t->kind == TRAFFIC_HTTP1 && x->state == REPORTED_BEGIN && t->engine->now_ns > x->sent_ns;
+}
+
 /* The versions of etcd differ in what they make of a null in a list. */
 static void take_request(struct traffic *t, struct exchange *x, struct slice text)
 {
     struct buf message = {.mem = t->mem};
-    if (text.len == 0 || (!x->bodies[0].scan.has_null_item && convert(x, false, text, &message))) {
+    if (may_be_discarded(t, x)) {
+        skip_message(t, x, false, text, "etcd may drop the later requests of a stream over HTTP/1");
+    } else if (text.len == 0 ||
+               (!x->bodies[0].scan.has_null_item && convert(x, false, text, &message))) {
         x->bodies[0].is_ignored = !x->api->streams[0];
+        x->sent_ns = t->engine->now_ns;
         traffic_tell_message(t, false, x, buf_slice(&message));
         observed_message(t, x, false, buf_slice(&message));
     } else {

@@ -1,7 +1,8 @@
 /* Finds the calls whose responses are late because the program does not read them. It may leave
- * bytes in its socket, or leave a window of HTTP/2 exhausted (RFC 9113, 6.9).
+ * bytes in its socket, or leave a window of HTTP/2 exhausted (RFC 9113, 6.9). It may also leave the
+ * body of a request open, to which Go's server of HTTP/1 sends no response.
  *
- * Every program does both for moments. So the lag grows while responses wait, and shrinks while
+ * Every program does that for moments. So the lag grows while responses wait, and shrinks while
  * none does, and a call is paused while they wait and the lag is above a limit. That also finds a
  * program that reads steadily, but too slowly. There is no timer, which would change the run. */
 #include "base/duration.h"
@@ -26,7 +27,9 @@ static bool advance(struct backlog *b, int64_t now_ns, bool is_waiting)
 
 static void report(struct traffic *t, struct exchange *x)
 {
-    observed_pause(t, x, t->socket.is_paused || t->window.is_paused || x->window.is_paused);
+    observed_pause(t, x,
+                   t->socket.is_paused || t->window.is_paused || x->window.is_paused ||
+                       x->open_body.is_paused);
 }
 
 static void report_all(struct traffic *t)
@@ -72,11 +75,17 @@ void pauses_set_stream_window(struct traffic *t, int64_t bytes)
     }
 }
 
+void pauses_set_open_body(struct traffic *t, struct exchange *x, bool is_open)
+{
+    set_waiting(t, x, &x->open_body, is_open);
+}
+
 void pauses_update(struct traffic *t, struct exchange *x)
 {
     set_waiting(t, NULL, &t->socket, t->socket.is_waiting);
     pauses_use_window(t, NULL, 0);
     pauses_use_window(t, x, 0);
+    pauses_set_open_body(t, x, x->open_body.is_waiting);
     report(t, x);
 }
 

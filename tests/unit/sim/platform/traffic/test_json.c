@@ -121,6 +121,19 @@ static void test_a_stream_ends_at_a_message_that_cannot_be_converted(void **stat
                            "unread: a JSON request could not be converted\n" UNREAD);
 }
 
+static void test_a_stream_of_http_1_ends_at_a_request_that_comes_later(void **state)
+{
+    struct connection c;
+    (void)state;
+    connection_init(&c);
+    client_writes(&c, "POST /v3/watch HTTP/1.1\r\nContent-Length: 6\r\n\r\n{}{}");
+    c.engine.now_ns++;
+    client_writes(&c, "{}");
+    assert_last_events(&c,
+                       "1 queued Watch\n1 sent\n1 out\nnote status=2\n"
+                       "unread: etcd may drop the later requests of a stream over HTTP/1\n" UNREAD);
+}
+
 static void test_fields_are_metadata_as_for_the_gateway(void **state)
 {
     static const char *const cases[][2] = {
@@ -164,6 +177,7 @@ int main(void)
         cmocka_unit_test(test_only_errors_from_in_front_of_etcd_are_unprocessed),
         cmocka_unit_test(test_messages_of_a_stream_do_not_depend_on_the_reads),
         cmocka_unit_test(test_a_stream_ends_at_a_message_that_cannot_be_converted),
+        cmocka_unit_test(test_a_stream_of_http_1_ends_at_a_request_that_comes_later),
         cmocka_unit_test(test_fields_are_metadata_as_for_the_gateway),
         cmocka_unit_test(test_only_the_listener_gets_the_messages_of_auth),
     };

@@ -89,6 +89,18 @@ static void test_unread_bytes_pause_a_call_until_it_has_its_response(void **stat
     assert_last_events(&c, "1 queued Range\n1 sent\n1 paused\n1 resumed\n1 finished\n");
 }
 
+static void test_a_call_of_http_1_is_paused_until_its_request_ends(void **state)
+{
+    struct connection c;
+    (void)state;
+    connection_init(&c);
+    client_writes(&c, "POST /v3/watch HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n");
+    wait_ms(&c, 50);
+    client_writes(&c, "0\r\n\r\n");
+    wait_ms(&c, 50);
+    assert_last_events(&c, "1 queued Watch\n1 sent\n1 paused\n1 resumed\n" CLOSED(1));
+}
+
 /* The program leaves bytes unread for `late_ms`, then has none for `idle_ms`, four times. */
 static void read_late(struct connection *c, int64_t late_ms, int64_t idle_ms)
 {
@@ -119,6 +131,7 @@ int main(void)
         cmocka_unit_test(test_the_window_of_the_connection_pauses_all_calls),
         cmocka_unit_test(test_a_pause_that_lasts_until_the_end_is_reported),
         cmocka_unit_test(test_unread_bytes_pause_a_call_until_it_has_its_response),
+        cmocka_unit_test(test_a_call_of_http_1_is_paused_until_its_request_ends),
         cmocka_unit_test(test_short_delays_are_a_pause_only_if_the_program_falls_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

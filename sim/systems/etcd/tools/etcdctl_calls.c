@@ -4,14 +4,8 @@
 #include "base/text.h"
 #include "base/url.h"
 #include "etcdctl.h"
+#include "journal/call_logins.h"
 #include "journal/call_parts.h"
-
-/* Its address identifies the call of Authenticate in the logs, also after that has ended. */
-struct login {
-    const void *open_call; /* NULL: it has ended */
-    const char *user;
-    const char *token; /* NULL: it has got none */
-};
 
 struct recorder {
     struct observer observer;
@@ -19,40 +13,10 @@ struct recorder {
     const struct instance *proxy; /* one that has calls of its own; NULL: none */
     struct call_client *own;      /* in those calls */
     struct call_client *client;   /* in the journal */
-    ARRAY(struct login *) logins;
+    struct call_logins logins;
 };
 
 /* Users and endpoints ---------------------------------------------------------------------------*/
-
-static struct login *login_of(struct recorder *r, const struct client_event *event)
-{
-    struct timeline *t = r->timeline;
-    ProtobufCMessage *message = NULL;
-    if (event->kind == CLIENT_QUEUED) {
-        struct login *login = mem_alloc(t->mem, sizeof(*login));
-        *login = (struct login){.open_call = event->call, .user = ""};
-        if (pb_unpack(t->mem, event->method->request, event->bytes, &pb_limits_response,
-                      &message) == 0) {
-            login->user = journal_shared(
-                t->journal, slice_str(((Etcdserverpb__AuthenticateRequest *)message)->name));
-        }
-        pb_free(t->mem, message);
-        return *PUSH(t, r->logins) = login;
-    }
-    struct login **login = r->logins.items;
-    while ((*login)->open_call != event->call) {
-        login++;
-    }
-    if (event->kind == CLIENT_FINISHED && event->status == GRPC_OK &&
-        pb_unpack(t->mem, event->method->response, event->bytes, &pb_limits_response, &message) ==
-            0) {
-        (*login)->token = journal_shared(
-            t->journal, slice_str(((Etcdserverpb__AuthenticateResponse *)message)->token));
-    }
-    pb_free(t->mem, message);
-    (*login)->open_call = event->kind == CLIENT_SENT ? event->call : NULL;
-    return *login;
-}
 
 static const char *endpoint_of(struct timeline *t, const char *dialed)
 {
@@ -90,23 +54,6 @@ static bool is_identified_by_certificate(const struct call_log *log, const char 
     }
     return url.port == APPLICATION_TLS_PORT ? call_log_is_certified(log, dialed)
                                             : log->certified.count > 0;
-}
-
-/* Replaces the token in the event by its user. A token counts before a certificate. */
-static void set_user(struct recorder *r, struct client_event *event, const char *dialed)
-{
-    const char *token = event->user;
-    const bool has_certificate_user =
-        token == NULL &&
-        is_identified_by_certificate(&r->timeline->journal->calls, dialed, event->endpoint);
-    event->user = has_certificate_user ? CALL_CERTIFICATE_USER : NULL;
-    event->login = r; /* no call has this address */
-    ARRAY_EACH (login, r->logins) {
-        if (token != NULL && (*login)->token != NULL && strcmp((*login)->token, token) == 0) {
-            event->user = (*login)->user;
-            event->login = *login;
-        }
-    }
 }
 
 /* Namespaces ------------------------------------------------------------------------------------*/
@@ -195,11 +142,12 @@ static void on_call(struct observer *observer, const struct client_event *seen)
     struct recorder *r = container_of(observer, struct recorder, observer);
     struct client_event event = *seen;
     event.endpoint = endpoint_of(r->timeline, seen->endpoint);
-    if (event.kind == CLIENT_SENT) {
-        set_user(r, &event, seen->endpoint);
-    }
-    if (event.method == &client_authenticate) {
-        event.call = login_of(r, seen);
+    (void)call_logins_resolve(&r->logins, &event);
+    /* A token counts before a certificate. */
+    if (event.kind == CLIENT_SENT && seen->user == NULL &&
+        is_identified_by_certificate(&r->timeline->journal->calls, seen->endpoint,
+                                     event.endpoint)) {
+        event.user = CALL_CERTIFICATE_USER;
     }
     if (r->own != NULL) {
         r->own->observer.call(&r->own->observer, &event);
@@ -219,6 +167,7 @@ struct observer *etcdctl_record(struct instance *instance, struct etcdctl_comman
     *r = (struct recorder){.observer = {.call = on_call},
                            .timeline = t,
                            .client = call_log_client(&t->journal->calls, name, SOURCE_TOOL)};
+    call_logins_init(&r->logins, t->journal);
     for (uint64_t set = instances_resolve(t, &instance->spec->endpoints, false);
          set != 0 && r->proxy == NULL; set &= set - 1) {
         const struct instance *proxy = &t->instances[__builtin_ctzll(set)];

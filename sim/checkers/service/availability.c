@@ -67,14 +67,26 @@ static int64_t end_of(const struct op *op)
     return op->return_ns != NEVER_NS ? op->return_ns : INT64_MAX;
 }
 
+/* Returns when the request's write was first sent, which a login can precede. */
+static int64_t write_sent_ns(const struct journal *journal, const struct op *op)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->queued_ns >= op->call_ns && call->sent_ns <= end_of(op) &&
+            call->end != CALL_END_OK && call_may_change(call) && op_of_call(journal, call) == op) {
+            return call->sent_ns;
+        }
+    }
+    return op->call_ns;
+}
+
 /* True if the write may have reached a leader that was handing over. */
 static bool met_transfer(const struct facts *facts, const struct op *op)
 {
     bool proposes = op->service == SERVICE_WRITES || op->service == SERVICE_MEMBERS;
+    const int64_t sent_ns = proposes ? write_sent_ns(facts->journal, op) : 0;
     struct period transfer;
     for (size_t i = 0; proposes && facts_next_transfer(facts, &i, &transfer);) {
-        if (transfer.from_ns <= op->call_ns + facts->limits.forward_ns &&
-            op->call_ns <= transfer.to_ns) {
+        if (transfer.from_ns <= sent_ns + facts->limits.forward_ns && sent_ns <= transfer.to_ns) {
             return true;
         }
     }

@@ -2,6 +2,7 @@
 #include "support/told.h"
 
 #include "base/duration.h"
+#include "base/fmt.h"
 
 /* With equal heartbeat intervals, flag/ignored would notice the hanging leader in every case. */
 #define HEAD                                                                                  \
@@ -52,6 +53,21 @@ static void test_timeout_does_not_excuse_a_shorter_limit_of_the_scenario(void **
                 "expect: [{during: 0s .. 12s, writes: {must: 900ms}}]\n",
            VERDICT_UNMET, "acknowledged within 900ms");
     BROKEN(RULE_EXPECT_DURING);
+}
+
+static void test_transfer_excuses_a_write_that_its_login_has_delayed(void **state)
+{
+    (void)state;
+    for (int begin_ms = 2470; begin_ms < 2510; begin_ms++) {
+        char text[1024];
+        fmt(text, sizeof(text),
+            HEAD "  - {ctl: user add root:pw}\n  - {ctl: user grant-role root root}\n"
+                 "  - {ctl: auth enable}\n  - {at: 1500ms, crash: n3}\n"
+                 "  - {at: 2480ms, transfer: n3}\n"
+                 "  - {at: %dms, ctl: put a 2 --user=root:pw}\n",
+            begin_ms);
+        expect(text, VERDICT_PASS, "");
+    }
 }
 
 static void test_transfer_excuses_only_writes_within_an_election_timeout(void **state)
@@ -105,6 +121,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_timeout_excuses_a_command_only_below_the_bound),
         cmocka_unit_test(test_timeout_does_not_excuse_a_shorter_limit_of_the_scenario),
+        cmocka_unit_test(test_transfer_excuses_a_write_that_its_login_has_delayed),
         cmocka_unit_test(test_transfer_excuses_only_writes_within_an_election_timeout),
         cmocka_unit_test(test_membership_change_is_excused_only_beside_another_one),
         cmocka_unit_test(test_bound_applies_unless_a_command_chooses_its_endpoints),

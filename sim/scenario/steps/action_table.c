@@ -136,6 +136,14 @@ enum action_end action_end_of(const struct action *a)
     return row->lasts == NULL || row->lasts(a) ? row->end : ENDS_AT_ONCE;
 }
 
+bool action_only_resets(const struct action *a)
+{
+    const struct net_fault *f = &a->link.fault;
+    return a->kind == ACTION_LINK && a->link.reset_now && !f->hang && f->loss_ppm == 0 &&
+           f->delay_max_ns == 0 && f->duplicate_ppm == 0 && f->reorder_ppm == 0 &&
+           f->bytes_per_second == 0;
+}
+
 unsigned action_effects(const struct action *a)
 {
     const struct action_row *row = &action_rows[a->kind];

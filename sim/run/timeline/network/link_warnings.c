@@ -162,14 +162,6 @@ void link_warnings_look(struct timeline *t, uint64_t members, const struct machi
     mem_free(t->mem, roles);
 }
 
-/* True if the step only resets the connections that are open now. */
-static bool is_momentary(const struct action *a)
-{
-    const struct net_fault *f = &a->link.fault;
-    return a->link.reset_now && !f->hang && f->loss_ppm == 0 && f->delay_max_ns == 0 &&
-           f->duplicate_ppm == 0 && f->reorder_ppm == 0 && f->bytes_per_second == 0;
-}
-
 void link_warnings_begin(struct timeline *t, size_t index, const struct link_list *links,
                          const struct machine_role *roles)
 {
@@ -200,7 +192,7 @@ void link_warnings_begin(struct timeline *t, size_t index, const struct link_lis
         mem_free(t->mem, read.pairs.items);
     }
     link_warnings_look(t, journal_running(t->journal), NULL);
-    if (is_momentary(a)) {
+    if (action_only_resets(a)) {
         link_warnings_end(t, index);
     }
 }

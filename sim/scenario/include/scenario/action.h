@@ -299,6 +299,8 @@ struct action_row {
 extern const struct action_row action_rows[];
 
 enum action_end action_end_of(const struct action *a);
+/* True if it only resets the connections that are open when it begins. */
+bool action_only_resets(const struct action *a);
 unsigned action_effects(const struct action *a);
 /* Returns for how long after its end the action can still delay a message. */
 int64_t action_lag_ns(const struct action *a);

@@ -432,13 +432,32 @@ void lease_deleted_key(struct verifier *a, const struct exchange *x, int64_t id,
     end_grants(lease_of(a, id), &(struct lease_fact){.by = x, .span = span});
 }
 
+/* Returns the first response, from before the call of `x`, which says too early that the grant has
+ * ended; NULL: there is none. */
+static const struct lease_fact *first_early_absence(struct verifier *a, const struct exchange *x,
+                                                    int64_t id, const struct grant *grant)
+{
+    const struct lease_fact *first = NULL;
+    ARRAY_EACH (absence, lease_of(a, id)->absences) {
+        if (absence->span.to < (first != NULL ? first->span.to : x->call->sent_order) &&
+            grant_in_force(a, id, absence->span) == grant) {
+            first = absence;
+        }
+    }
+    return first;
+}
+
 void lease_fail_key_gone(struct verifier *a, const struct exchange *x,
                          const struct model_version *v, int64_t gap)
 {
     const char *name = verifier_key(a, v->key->name);
     struct span span = verifier_span_of_revision(a, gap);
     const struct grant *grant = grant_in_force(a, v->lease, span);
-    if (grant != NULL) {
+    const struct lease_fact *told =
+        grant != NULL ? first_early_absence(a, x, v->lease, grant) : NULL;
+    if (told != NULL) {
+        fail_early(a, told->by, grant, "a lease", told->span.to);
+    } else if (grant != NULL) {
         fail_early(a, x, grant, name, span.to);
     } else {
         verifier_fail(a, RULE_LEASE_KEYS, x, writer_of(a, v->revision),

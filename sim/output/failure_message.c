@@ -99,6 +99,14 @@ static void add_paragraph(struct message *m, struct slice rest, bool is_essentia
     }
 }
 
+/* The conclusion of a known bug has the bug's name in place of the rule's, so this line adds it. */
+static const char *law_of(const struct message *m, struct slice line)
+{
+    const struct failure *f = m->d->failure;
+    return f->match.bug != NULL ? text_printf(m->p->mem, "rule %s: %s", f->row->id, f->row->law)
+                                : text_copy_slice(m->p->mem, line);
+}
+
 /* Adds the lines from 1 to before `end`. Several failures of a run can have the same rule
  * and the same stacks. */
 static void add_details(struct message *m, size_t end, bool only_law)
@@ -112,7 +120,7 @@ static void add_details(struct message *m, size_t end, bool only_law)
         const bool is_result = line == layout->expected || line == layout->got;
         if (line == layout->law) {
             const bool is_told = page_has_lines(buf_cstr(&m->p->reasons), text);
-            page_paragraph(m->p, is_told ? "" : text_copy_slice(m->p->mem, text), INDENT);
+            page_paragraph(m->p, is_told ? "" : law_of(m, text), INDENT);
             page_add(m->p, m->part, RANK_ALWAYS);
         } else if (layout->why != 0 && line >= layout->why) {
             (void)text_word(&text); /* the name of the part */

@@ -7,7 +7,7 @@ about: |
 needs: {options: [command]}
 members: 3
 localhost: true       # in the simulator, localhost:2379 leads to n1
-known-stalls: warn    # a known stall of etcd does not fail the run
+known-stalls: warn    # a known bug of etcd that your program survives does not fail the run
 nemesis:
   crash: {mean-every: 8s, for: 100ms..4s, kinds: [once], aim: [application]}
   pause: {mean-every: 8s, for: 100ms..4s, aim: [application]}

@@ -7,5 +7,5 @@ needs: {options: [command]}
 members: [n1, n2, n3]
 control: true
 localhost: true       # in the simulator, localhost:2379 leads to n1
-known-stalls: warn    # a known stall of etcd does not fail the run
+known-stalls: warn    # a known bug of etcd that your program survives does not fail the run
 until: 1h

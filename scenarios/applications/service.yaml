@@ -9,7 +9,7 @@ about: |
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 200}    # fewer heartbeats make the runs cheaper
 localhost: true       # in the simulator, localhost:2379 leads to n1
-known-stalls: warn    # a known stall of etcd does not fail the run
+known-stalls: warn    # a known bug of etcd that your program survives does not fail the run
 
 # Add your own checks. The patterns are regular expressions for the lines that the program prints.
 apps:

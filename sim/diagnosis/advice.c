@@ -187,6 +187,9 @@ const char *scene_advice(const struct scene *scene, const struct tcp_story *tcp)
     const struct failure *f = scene->f;
     const bool is_unsafe = f->verdict == VERDICT_UNSAFE;
     struct buf out = {.mem = scene->mem};
+    if (scene->wrong_response != NULL) {
+        return diagnosis_of(scene->journal, scene->wrong_response)->advice;
+    }
     if (f->match.bug != NULL) {
         add_fix(&f->match, &out);
     }

@@ -32,11 +32,20 @@ static const char *joined_why(const struct scene *scene)
     return buf_cstr(&out);
 }
 
+static const char *origin_words(const struct scene *scene)
+{
+    const struct failure_origin *o = &scene->origin;
+    return o->culprit != NULL ? text_printf(scene->mem, "%s %s", o->culprit, o->why) : o->why;
+}
+
 /* Returns the most specific of the proofs. */
 static const char *cause_of(const struct scene *scene, const struct tcp_story *tcp)
 {
     const struct failure_origin *o = &scene->origin;
     const struct log_cause *logged = scene_logged_cause(scene);
+    if (scene->wrong_response != NULL) {
+        return origin_words(scene);
+    }
     if (scene->diverged.text != NULL && scene->f->verdict == VERDICT_UNSAFE) {
         return scene->diverged.text;
     }
@@ -55,7 +64,7 @@ static const char *cause_of(const struct scene *scene, const struct tcp_story *t
     if (o->why == NULL || (*tcp->wait != '\0' && scene->instance == NULL)) {
         return tcp->wait;
     }
-    return o->culprit != NULL ? text_printf(scene->mem, "%s %s", o->culprit, o->why) : o->why;
+    return origin_words(scene);
 }
 
 static const char *last_line_of(const struct scene *scene)

@@ -54,6 +54,8 @@ const char *history_take_text(struct history *h);
 void history_add_steps(struct history *h);
 
 /* history_calls.c */
+/* False for the calls that history_add_instances shows. */
+bool history_is_of_cluster(const struct history *h, const struct call *call);
 void history_add_calls(struct history *h);
 /* True if the call has failed for lack of a user, a valid token or a permission. */
 bool history_is_denied(const struct history *h, const struct call *call);

@@ -328,6 +328,14 @@ static bool is_cut_off(const struct history *empty, const struct call *call)
     return empty->room[clue] > 0 && clue != CLUE_SERVED; /* which means only the last write */
 }
 
+bool history_is_of_cluster(const struct history *h, const struct call *call)
+{
+    const bool changes_members =
+        call->method >= METHOD_MEMBER_ADD && call->method <= METHOD_MEMBER_PROMOTE;
+    return call_is_own(call) ||
+           (call_is_checked(call) && !changes_members && h->scene->origin.instances == 0);
+}
+
 static void add_calls(struct history *h)
 {
     const struct call_log *log = &h->journal->calls;
@@ -340,6 +348,8 @@ static void add_calls(struct history *h)
         enum clue clue = history_role_of(h->scene, i, &told);
         if (clue != CLUE_END_OF_LIST) {
             add_named(h, i, clue, told);
+        } else if (!history_is_of_cluster(h, call)) {
+            continue;
         } else if (call->sent_order == CALL_NONE) {
             if (history_wants(h, CLUE_CLIENT, call->queued_ns) &&
                 scene_is_of_client(h->scene, call)) {

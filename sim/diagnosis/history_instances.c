@@ -24,7 +24,7 @@ static void gather_key(struct part_visitor *visitor, const ProtobufCMessage *par
 
 struct subjects instance_last_keys(const struct scene *scene, const char *name, int64_t time_ns)
 {
-    const struct call_log *log = &scene->journal->instance_calls;
+    const struct call_log *log = &scene->journal->calls;
     struct key_gathering g = {.visitor = {gather_key}};
     size_t count = 0;
     for (size_t i = log->calls.count; i-- > 0 && count < CALLS_SHOWN;) {
@@ -41,8 +41,7 @@ bool instance_call_writes(const struct scene *scene, const struct call *call,
                           const struct subjects *keys)
 {
     return keys->key_count > 0 && call_may_change(call) &&
-           (call_concerns(&scene->journal->instance_calls, call, keys, scene->mem) &
-            CONCERNS_WRITE) != 0;
+           (call_concerns(&scene->journal->calls, call, keys, scene->mem) & CONCERNS_WRITE) != 0;
 }
 
 static void add_lines(struct history *h, size_t instance, int64_t until_ns)
@@ -144,12 +143,12 @@ static void add_call(struct history *h, const struct call *call, enum clue clue,
 
 static void add_calls(struct history *h, const char *name, int64_t until_ns)
 {
-    const struct call_log *log = &h->journal->instance_calls;
+    const struct call_log *log = &h->journal->calls;
     size_t count = 0;
     for (size_t i = log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
-        if (call->sent_ns <= until_ns && strcmp(call->route->client->name, name) == 0 &&
-            count++ < CALLS_SHOWN) {
+        if (!call_is_own(call) && call->sent_ns <= until_ns &&
+            strcmp(call->route->client->name, name) == 0 && count++ < CALLS_SHOWN) {
             add_call(h, call, CLUE_INSTANCE, until_ns);
         }
     }
@@ -159,12 +158,12 @@ static void add_calls(struct history *h, const char *name, int64_t until_ns)
 /* Adds the last writes to the keys that the instance has used, except those that add_calls has. */
 static void add_writes(struct history *h, const char *name, int64_t until_ns)
 {
-    const struct call_log *log = &h->journal->instance_calls;
+    const struct call_log *log = &h->journal->calls;
     const struct subjects keys = instance_last_keys(h->scene, name, until_ns);
     size_t count = 0;
     for (size_t i = log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
-        if (call->sent_ns <= until_ns && !is_listed(h, call) &&
+        if (!call_is_own(call) && call->sent_ns <= until_ns && !is_listed(h, call) &&
             instance_call_writes(h->scene, call, &keys) && count++ < WRITES_SHOWN) {
             add_call(h, call, CLUE_INSTANCE, until_ns);
         }
@@ -175,13 +174,14 @@ static void add_writes(struct history *h, const char *name, int64_t until_ns)
 /* Like steps, they can lead to a failure of the cluster in which no instance is involved. */
 static void add_membership_changes(struct history *h)
 {
-    const struct call_log *log = &h->journal->instance_calls;
+    const struct call_log *log = &h->journal->calls;
     for (size_t i = log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
         const enum clue clue = h->room[CLUE_MEMBERSHIP] > 0 ? CLUE_MEMBERSHIP : CLUE_OPERATIONS;
-        if (call->method < METHOD_MEMBER_ADD || call->method > METHOD_MEMBER_PROMOTE ||
-            !history_wants(h, clue, call->sent_ns) || call_is_refused(call) ||
-            call_has_error(call, ERR_ETCD_UNHEALTHY, h->scene->mem) || is_listed(h, call)) {
+        if (history_is_of_cluster(h, call) || call->method < METHOD_MEMBER_ADD ||
+            call->method > METHOD_MEMBER_PROMOTE || !history_wants(h, clue, call->sent_ns) ||
+            call_is_refused(call) || call_has_error(call, ERR_ETCD_UNHEALTHY, h->scene->mem) ||
+            is_listed(h, call)) {
             continue;
         }
         add_call(h, call, clue, INT64_MAX);

@@ -107,7 +107,7 @@ void history_add_steps(struct history *h)
         return;
     }
     ARRAY_EACH (call, h->journal->calls.calls) {
-        if (call->sent_ns == scene->origin.from_ns) {
+        if (call->sent_ns == scene->origin.from_ns && history_is_of_cluster(h, call)) {
             add_call(h, (uint32_t)(call - h->journal->calls.calls.items), true);
             break;
         }

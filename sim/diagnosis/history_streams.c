@@ -51,7 +51,8 @@ static enum clue clue_of_message(const struct history *h, const struct call_mess
     const struct call *call = &log->calls.items[m->call];
     const struct contradicting_call *told = NULL;
     bool renews = call->method == METHOD_LEASE_KEEP_ALIVE;
-    if (renews ? h->room[CLUE_RENEWALS] == 0 : m->call != h->scene->call) {
+    if (renews ? h->room[CLUE_RENEWALS] == 0 || !history_is_of_cluster(h, call)
+               : m->call != h->scene->call) {
         return CLUE_END_OF_LIST;
     }
     (void)history_role_of(h->scene, m->call, &told);

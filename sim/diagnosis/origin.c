@@ -34,7 +34,7 @@ static void inquire_key(struct inquiry *q)
         q->origin.from_ns = last->sent_ns;
     }
     /* Other clients and a restore change keys without a call in the journal. */
-    if (has_other_clients(q->journal) || q->journal->epochs.count > 1 || changes.has_rival) {
+    if (history_lacks_calls(q->journal) || q->journal->epochs.count > 1 || changes.has_rival) {
         return;
     }
     if (changes.expiry != NULL) {
@@ -132,6 +132,7 @@ void scene_find_origin(struct scene *scene)
     struct inquiry q = {scene, scene->journal, scene->f, .origin = scene->f->origin};
     inquire(&q);
     complete(&q);
+    scene->wrong_response = inquire_wrong_response(&q);
     scene->origin = q.origin;
 }
 
@@ -207,6 +208,7 @@ static const char *words_of(const struct scene *scene,
 void scene_tell_origin(const struct scene *scene, struct diagnosis *d)
 {
     d->origin = scene->origin;
+    d->follows_wrong_response = scene->wrong_response != NULL;
     d->is_only_symptom = is_only_symptom(scene);
     d->is_leak = scene->search == SEARCH_LEAK;
     d->when = words_of(scene, write_interval);

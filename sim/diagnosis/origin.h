@@ -51,6 +51,9 @@ void inquire_stall(struct inquiry *q);
 
 /* origin_instances.c */
 void inquire_instance(struct inquiry *q);
+/* Blames the member, if an application has failed after a wrong response. Returns the failure of
+ * that response, or NULL. The origin has to be complete. */
+const struct failure *inquire_wrong_response(struct inquiry *q);
 
 /* origin_leaders.c: for instances of an application that led at the same time. */
 void inquire_leaders(struct inquiry *q);

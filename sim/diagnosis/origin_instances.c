@@ -1,6 +1,8 @@
 /* The origin of a failure that an instance of an application has reported.
  * The instance that notices wrong data need not be the one that has caused it. */
+#include "base/each.h"
 #include "base/text.h"
+#include "journal/responder.h"
 #include "origin.h"
 #include "rules/remedy.h"
 
@@ -94,4 +96,47 @@ void inquire_instance(struct inquiry *q)
         q->origin.acted_ns = time_ns;
         q->origin.from_ns = MIN(shared_ns, q->origin.from_ns != 0 ? q->origin.from_ns : time_ns);
     }
+}
+
+/* Returns the failure of the first wrong response that an application had got by this time. */
+static const struct failure *first_wrong_response(const struct journal *journal, int64_t time_ns)
+{
+    const struct failure *first = NULL;
+    ARRAY_EACH (f, journal->failures) {
+        if (f->verdict >= VERDICT_STALLED && f->calls.failed != 0 &&
+            call_is_of_application(&journal->calls.calls.items[f->calls.failed - 1]) &&
+            diagnosis_of(journal, f)->failed_ns <= time_ns) {
+            first = f;
+            time_ns = diagnosis_of(journal, f)->failed_ns - 1;
+        }
+    }
+    return first;
+}
+
+const struct failure *inquire_wrong_response(struct inquiry *q)
+{
+    const bool is_of_application = q->origin.instances != 0 || q->scene->instance != NULL ||
+                                   slice_starts_with(slice_str(q->f->row->id), "application/");
+    const struct failure *wrong = is_of_application && q->f->verdict == VERDICT_UNMET
+                                      ? first_wrong_response(q->journal, q->origin.to_ns)
+                                      : NULL;
+    if (wrong == NULL) {
+        return NULL;
+    }
+    const struct call *call = inquiry_call(q, wrong->calls.failed - 1);
+    const int64_t time_ns = diagnosis_of(q->journal, wrong)->failed_ns;
+    const size_t member = call_responder(q->journal, call);
+    const char *why =
+        text_printf(q->scene->mem, "had broken %s by %s, in a %s of %s%s%s", wrong->checker,
+                    scene_time(q->scene, time_ns), call_method_name(call->method),
+                    call->route->client->name, wrong->match.bug != NULL ? ": the known bug " : "",
+                    wrong->match.bug != NULL ? wrong->match.bug->name : "");
+    if (member != SIZE_MAX) {
+        inquiry_blame(q, member, why);
+    } else {
+        q->origin.culprit = NULL;
+        q->origin.why = text_printf(q->scene->mem, "the cluster %s", why);
+    }
+    q->origin.from_ns = MIN(q->origin.from_ns, time_ns);
+    return wrong;
 }

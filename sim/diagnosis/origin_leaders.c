@@ -27,7 +27,7 @@ static int64_t leads_since_ns(const struct inquiry *q, size_t instance)
  * before the overlap; NEVER_NS: it has had none. */
 static int64_t lease_end_ns(const struct inquiry *q, const char *name, int64_t since_ns)
 {
-    const struct call_log *log = &q->journal->instance_calls;
+    const struct call_log *log = &q->journal->calls;
     int64_t end_ns = NEVER_NS;
     ARRAY_EACH (call, log->calls) {
         const Etcdserverpb__LeaseGrantResponse *grant =
@@ -60,9 +60,9 @@ static const struct call *foreign_deletion(const struct inquiry *q, const char *
 {
     const struct subjects keys = instance_last_keys(q->scene, name, since_ns);
     const struct call *last = NULL;
-    ARRAY_EACH (call, q->journal->instance_calls.calls) {
+    ARRAY_EACH (call, q->journal->calls.calls) {
         const Etcdserverpb__DeleteRangeResponse *response =
-            call->method == METHOD_DELETE_RANGE && call->end_ns > since_ns &&
+            call->method == METHOD_DELETE_RANGE && !call_is_own(call) && call->end_ns > since_ns &&
                     call->end_ns <= q->origin.from_ns &&
                     strcmp(call->route->client->name, name) != 0
                 ? call_response(call, q->scene->mem)

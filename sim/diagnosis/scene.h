@@ -111,6 +111,8 @@ struct scene {
     const char *operations; /* see scene_operations */
     struct divergence_told diverged;
     struct failure_origin origin; /* complete; see scene_set_origin */
+    /* The failure of a response to an application that has preceded this one; NULL: none. */
+    const struct failure *wrong_response;
     struct listed_steps steps;
     bool is_past; /* the checker has noticed the failure after `time_ns` */
 };

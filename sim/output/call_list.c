@@ -39,29 +39,10 @@ struct slice call_list_unknown_method(const char *methods)
     return slice_of("", 0);
 }
 
-/* Calls are numbered across both logs. Here an index is such a number, minus 1. */
-static const struct call *call_at(const struct run_calls *calls, size_t index)
-{
-    const size_t own = calls->log->calls.count;
-    return index < own ? &calls->log->calls.items[index]
-                       : &calls->of_instances->calls.items[index - own];
-}
-
-static const struct call_log *log_at(const struct run_calls *calls, size_t index)
-{
-    return index < calls->log->calls.count ? calls->log : calls->of_instances;
-}
-
-size_t call_list_count(const struct run_calls *calls)
-{
-    return calls->log->calls.count +
-           (calls->of_instances != NULL ? calls->of_instances->calls.count : 0);
-}
-
 static bool is_listed(const struct run_calls *calls, const struct call_filter *f, struct slice key,
                       size_t index, struct mem *mem)
 {
-    const struct call *call = call_at(calls, index);
+    const struct call *call = &calls->log->calls.items[index];
     struct subjects subjects = {.key_count = 0};
     unsigned wanted = (f->key != NULL ? CONCERNS_KEY : 0) | (f->lease != 0 ? CONCERNS_LEASE : 0);
     if ((f->number != 0 && f->number != index + 1) ||
@@ -74,8 +55,7 @@ static bool is_listed(const struct run_calls *calls, const struct call_filter *f
     }
     subjects_add_key(&subjects, key);
     subjects_add_lease(&subjects, f->lease);
-    return wanted == 0 ||
-           (call_concerns(log_at(calls, index), call, &subjects, mem) & wanted) == wanted;
+    return wanted == 0 || (call_concerns(calls->log, call, &subjects, mem) & wanted) == wanted;
 }
 
 /* As text ---------------------------------------------------------------------------------------*/
@@ -93,8 +73,8 @@ static void write_time(const struct run_calls *calls, int64_t time_ns, struct bu
 static void write_call(const struct run_calls *calls, const struct call_filter *f, size_t index,
                        struct buf *out)
 {
-    const struct call_log *log = log_at(calls, index);
-    const struct call *call = call_at(calls, index);
+    const struct call_log *log = calls->log;
+    const struct call *call = &calls->log->calls.items[index];
     write_time(calls, call->sent_ns != INT64_MAX ? call->sent_ns : call->queued_ns, out);
     buf_printf(out, "call %zu, %s to %s", index + 1, call->route->client->name,
                call_member_name(calls->s, call));
@@ -169,8 +149,8 @@ static void json_message(const char *key, const ProtobufCMessageDescriptor *type
 
 static void json_call(const struct run_calls *calls, size_t index, struct mem *mem, struct json *j)
 {
-    const struct call_log *log = log_at(calls, index);
-    const struct call *call = call_at(calls, index);
+    const struct call_log *log = calls->log;
+    const struct call *call = &calls->log->calls.items[index];
     json_object(j);
     json_key_u64(j, "call", index + 1);
     if (call->previous != CALL_NONE) {
@@ -220,13 +200,7 @@ size_t call_list_write(const struct run_calls *calls, const struct call_filter *
         json_object(&j);
         json_key_array(&j, "calls");
     }
-    const size_t own_end = calls->log->calls.count;
-    const size_t end = call_list_count(calls);
-    for (size_t own = 0, other = own_end; own < own_end || other < end;) {
-        const bool own_is_next =
-            other == end ||
-            (own < own_end && call_at(calls, own)->queued_ns <= call_at(calls, other)->queued_ns);
-        const size_t i = own_is_next ? own++ : other++;
+    for (size_t i = 0; i < calls->log->calls.count; i++) {
         if (!is_listed(calls, filter, key, i, out->mem)) {
             continue;
         }
@@ -265,8 +239,9 @@ static size_t find_open(struct call_cursor *c, const struct call_log *log, uint3
     return SIZE_MAX;
 }
 
-bool call_cursor_next(struct call_cursor *cursor, const struct run_calls *calls, int64_t before_ns,
-                      struct call_line *line, struct buf *text)
+/* Like call_cursor_next, but leaves `text` empty for a call of an application. */
+static bool advance(struct call_cursor *cursor, const struct run_calls *calls, int64_t before_ns,
+                    struct call_line *line, struct buf *text)
 {
     const struct call_log *log = calls->log;
     uint32_t order = cursor->order + 1;
@@ -291,16 +266,31 @@ bool call_cursor_next(struct call_cursor *cursor, const struct run_calls *calls,
     }
     cursor->order = order;
     buf_clear(text);
+    if (m != NULL) {
+        cursor->messages++;
+    } else if (!sends) {
+        cursor->open.items[at] = cursor->open.items[--cursor->open.count];
+    }
+    if (!call_is_own(call)) {
+        return true;
+    }
     buf_printf(text, "%u, %s %s %s: ", index + 1, line->client, sends ? "to" : "from",
                line->member);
     if (m != NULL) {
         call_write_message(log, m, NULL, text);
-        cursor->messages++;
-    } else if (sends) {
-        call_write_request(call, NULL, text);
     } else {
-        call_write_end(call, NULL, text);
-        cursor->open.items[at] = cursor->open.items[--cursor->open.count];
+        (sends ? call_write_request : call_write_end)(call, NULL, text);
     }
     return true;
+}
+
+bool call_cursor_next(struct call_cursor *cursor, const struct run_calls *calls, int64_t before_ns,
+                      struct call_line *line, struct buf *text)
+{
+    while (advance(cursor, calls, before_ns, line, text)) {
+        if (text->len > 0) {
+            return true;
+        }
+    }
+    return false;
 }

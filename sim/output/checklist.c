@@ -67,6 +67,7 @@ static enum acceptance shown_acceptance(const struct listing *l, const struct fa
 static void add_failure(struct listing *l, const struct failure *f)
 {
     const enum acceptance acceptance = shown_acceptance(l, f);
+    const struct diagnosis *d = diagnosis_of(l->journal, f);
     const char *text = failure_sentence(l->journal, f, l->mem);
     if (acceptance == NOT_ACCEPTED && f->match.bug != NULL && l->c->lines.count > 0) {
         text = text_printf(l->mem, "the known bug %s: %s", f->match.bug->name, text);
@@ -74,6 +75,9 @@ static void add_failure(struct listing *l, const struct failure *f)
         struct buf title = {.mem = l->mem};
         bug_match_write_title(&f->match, &title);
         text = text_printf(l->mem, "%s; %s", text, buf_cstr(&title));
+    }
+    if (d->follows_wrong_response && l->c->lines.count > 0) {
+        text = text_printf(l->mem, "after a wrong response of the cluster, %s", text);
     }
     conclusion_add(l->c, LINE_SKIPPED, "", f->match.undecided);
     if (acceptance == NOT_ACCEPTED) {
@@ -395,6 +399,35 @@ static bool is_guarantee(const struct rule *rule)
     return rule->verdict >= VERDICT_STALLED && !rule_is_expectation(rule);
 }
 
+enum app_responses {
+    NO_APP_RESPONSES,
+    APP_RESPONSES_UNDECIDED, /* or wrong */
+    APP_RESPONSES_CORRECT
+};
+
+static enum app_responses app_responses_of(const struct journal *journal)
+{
+    bool has_any = false;
+    ARRAY_EACH (call, journal->calls.calls) {
+        has_any |= call_is_of_application(call) &&
+                   (call->end == CALL_END_OK ||
+                    call_first_response_ns(&journal->calls, call) != INT64_MAX);
+    }
+    /* The model stops at some wrong responses, whichever client has got them. */
+    bool is_decided = journal->histories != NULL && journal->undecided == NULL;
+    ARRAY_EACH (f, journal->failures) {
+        is_decided &= f->objection == NULL && !failure_is_of_application_call(journal, f);
+    }
+    ARRAY_EACH (caveat, journal->caveats) {
+        is_decided &= caveat->kind != CAVEAT_PERMISSIONS && caveat->kind != CAVEAT_ERRORS &&
+                      caveat->kind != CAVEAT_LEASE_TIMES;
+    }
+    if (!has_any) {
+        return NO_APP_RESPONSES;
+    }
+    return is_decided ? APP_RESPONSES_CORRECT : APP_RESPONSES_UNDECIDED;
+}
+
 static void add_guarantees(struct listing *l, const struct run_outcome *outcome)
 {
     const struct rule_tally *tally = &l->journal->tally;
@@ -417,8 +450,12 @@ static void add_guarantees(struct listing *l, const struct run_outcome *outcome)
     if (unchecked > 0) {
         buf_printf(&text, ", %zu could not be checked", unchecked);
     }
+    const enum app_responses responses = app_responses_of(l->journal);
     if (outcome->has_unseen_clients) {
-        buf_add_str(&text, "; your own clients' calls are not checked");
+        buf_printf(&text, "; %syour own clients' calls are not checked",
+                   responses != NO_APP_RESPONSES ? "some of " : "");
+    } else if (responses == APP_RESPONSES_CORRECT) {
+        buf_add_str(&text, "; all responses to applications were right");
     } else if (outcome->lost_writes == 0 && !has_accepted) {
         buf_add_str(&text, "; no acknowledged write was lost");
     }

@@ -85,8 +85,9 @@ static void write_last_put(const struct journal *journal, size_t epoch, struct b
     int64_t last_ns = NEVER_NS;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->method == METHOD_PUT && call->end == CALL_END_OK && call->end_ns > last_ns &&
-            call->end_ns >= journal->zero_ns && call->end_ns <= journal->end_ns &&
+        if (call_is_checked(call) && call->method == METHOD_PUT && call->end == CALL_END_OK &&
+            call->end_ns > last_ns && call->end_ns >= journal->zero_ns &&
+            call->end_ns <= journal->end_ns &&
             epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
                              call->sent_ns) == epoch) {
             last_ns = call->end_ns;

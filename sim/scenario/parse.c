@@ -336,7 +336,8 @@ static const struct key_rule root_keys[] = {
     {"outcome", read_outcome, "=all | =applications",
      "Whose calls the outcome rates; with applications, `load` is only background; default: all"},
     {"known-stalls", read_known_stalls, "=fail | =warn",
-     "With warn, a stall that a known etcd bug causes does not fail the run; default: fail"},
+     "With warn, a known etcd bug does not fail the run if it is a stall, or a wrong response that "
+     "the application survives; default: fail"},
     {"settle", read_settle, "duration | =none",
      "Time limit of the recovery phase, in which the cluster has to serve and converge; default: "
      "20s"},

@@ -1,5 +1,5 @@
 """How much faster than real time the simulator runs three instances of the Python worker in examples/leader, and
-how much CPU time the metrics of their calls add, against the same build with QUORATE_NO_APP_METRICS."""
+how much CPU time it adds to read and check their calls, against the same build with QUORATE_NO_APP_METRICS."""
 
 import math
 import os
@@ -13,7 +13,7 @@ import time
 EXAMPLE = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "examples", "leader")
 TIMELINE_SECONDS = 40
 LEAST = 20  # times faster than real time, on sim
-METRICS_MOST = 1.05  # times the CPU time without them
+CHECKS_MOST = 1.25  # times the CPU time without them
 PAIRS = 20
 
 
@@ -56,15 +56,15 @@ def ratio_of_pair(quorate, work, seed):
     return seconds_of(processes["with"]) / seconds_of(processes["without"])
 
 
-def metrics_cost(quorate):
+def checks_cost(quorate):
     """On the built-in server, where the application's share of the CPU time is largest."""
     with tempfile.TemporaryDirectory() as work:
         logarithms = [math.log(ratio_of_pair(quorate, work, seed)) for seed in range(1, PAIRS + 1)]
     mean, error = statistics.mean(logarithms), 2 * statistics.stdev(logarithms) / math.sqrt(PAIRS)
-    print(f"  CPU time with the metrics of calls, times that without: {math.exp(mean):.3f} (at most {METRICS_MOST}; "
+    print(f"  CPU time with the checks of calls, times that without: {math.exp(mean):.3f} (at most {CHECKS_MOST}; "
           f"95 % interval of {PAIRS} pairs: {math.exp(mean - error):.3f} to {math.exp(mean + error):.3f})")
-    if math.exp(mean) > METRICS_MOST:
-        sys.exit("the metrics of applications cost too much CPU time")
+    if math.exp(mean) > CHECKS_MOST:
+        sys.exit("checking the calls of applications costs too much CPU time")
 
 
 def applications(build, etcd, runs):
@@ -76,6 +76,6 @@ def applications(build, etcd, runs):
         speeds[name] = TIMELINE_SECONDS / statistics.median(walls)
         print(f"  {name:10} {statistics.median(walls):16.2f} {max(walls):8.2f} {statistics.median(cpus):8.2f}"
               f" {speeds[name]:29.1f} {LEAST if name == 'sim' else '':11}", flush=True)
-    metrics_cost(os.path.join(build, "bin", "quorate"))
+    checks_cost(os.path.join(build, "bin", "quorate"))
     if speeds["sim"] < LEAST:
         sys.exit(f"applications on sim are less than {LEAST} times faster than real time")

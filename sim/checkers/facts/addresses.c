@@ -81,7 +81,8 @@ void addresses_update(struct facts *facts)
     struct following *f = facts->following;
     for (; f->calls_seen < journal->calls.calls.count; f->calls_seen++) {
         const struct call *call = &journal->calls.calls.items[f->calls_seen];
-        if (call->method != METHOD_MEMBER_UPDATE || call->end == CALL_END_ERROR) {
+        if (!call_is_own(call) || call->method != METHOD_MEMBER_UPDATE ||
+            call->end == CALL_END_ERROR) {
             continue;
         }
         Etcdserverpb__MemberUpdateRequest *request = call_request(call, journal->mem);

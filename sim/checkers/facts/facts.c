@@ -1,4 +1,5 @@
 /* Passes what happens in a run to the files that follow it. */
+#include "facts/requests.h"
 #include "impl.h"
 
 /* A member with less memory for its log reads entries from its disk for followers that lag. */
@@ -108,12 +109,25 @@ void facts_end_timeline(struct facts *facts)
     }
 }
 
+static void find_change_calls(struct facts *facts)
+{
+    const struct call_log *log = &facts->journal->calls;
+    facts->change_calls.count = 0;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        if (is_change(log->calls.items[i].method)) {
+            *PUSH(facts->journal, facts->change_calls) = i;
+        }
+    }
+}
+
 void facts_finish(struct facts *facts)
 {
     healthy_finish(facts);
     states_finish(facts);
     addresses_finish(facts);
     alarms_find(facts);
+    app_faults_find(facts);
+    find_change_calls(facts);
     ordinary_finish(facts);
     facts->journal->calls_held_back = requests_exceed_streams(facts->journal);
 }

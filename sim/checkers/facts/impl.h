@@ -150,6 +150,9 @@ void links_survey(struct facts *facts);
 /* True if one of the two could not send to the other at some moment between the times. */
 bool links_were_cut(const struct facts *facts, size_t a, size_t b, int64_t from_ns, int64_t to_ns);
 
+/* app_faults.c */
+void app_faults_find(struct facts *facts);
+
 /* states.c */
 void states_survey(struct facts *facts);
 void states_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);

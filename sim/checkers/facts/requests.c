@@ -30,7 +30,7 @@ bool requests_exceed_streams(const struct journal *journal)
         const struct call *call = &journal->calls.calls.items[i];
         size_t kept = 0;
         size_t beside = 0;
-        if (call->sent_order == CALL_NONE) {
+        if (call->sent_order == CALL_NONE || !call_is_own(call)) {
             continue;
         }
         for (size_t k = 0; k < open.count; k++) {
@@ -51,8 +51,9 @@ bool requests_exceed_streams(const struct journal *journal)
 
 size_t member_of(const struct journal *journal, const struct call *call)
 {
-    return call->sent_order != CALL_NONE ? journal_find_endpoint(journal, call->route->endpoint)
-                                         : SIZE_MAX;
+    return call->sent_order != CALL_NONE && call_is_checked(call)
+               ? journal_find_endpoint(journal, call->route->endpoint)
+               : SIZE_MAX;
 }
 
 member_id_t target_of(const struct journal *journal, const struct call *call)

@@ -284,6 +284,7 @@ bool keep_harms_of_applications(const struct figures *figures, struct run_outcom
     for (size_t i = 0; i < COUNT(of_others); i++) {
         o->harms[of_others[i]] = 0;
     }
+    o->harms[HARM_LOST_WRITES] = o->lost_app_writes;
     o->harms[HARM_LOST_LEASES] = lost_leases;
     return true;
 }

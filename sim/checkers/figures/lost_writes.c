@@ -44,7 +44,8 @@ static struct writes acknowledged_writes(const struct journal *journal)
         const struct call *call = &journal->calls.calls.items[i];
         bool of_keys = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
                        call->method == METHOD_TXN;
-        ProtobufCMessage *response = of_keys ? call_response(call, journal->mem) : NULL;
+        ProtobufCMessage *response =
+            of_keys && call_is_checked(call) ? call_response(call, journal->mem) : NULL;
         if (response == NULL) {
             continue;
         }
@@ -102,14 +103,14 @@ static revision_t inherited(const struct journal *journal, size_t epoch)
     return last;
 }
 
-/* True if an epoch may lack further acknowledged writes. Those of applications are not in the
- * journal. */
+/* True if an epoch may lack further acknowledged writes. */
 static bool epochs_may_lack_more(const struct journal *journal)
 {
     bool may = false;
     for (size_t i = 1; i < journal->epochs.count; i++) {
         may = may || journal->epochs.items[i].first_in_doubt ||
-              (journal_has_applications(journal) && epoch_lost(journal, i) > 0);
+              (journal_has_applications(journal) && history_lacks_calls(journal) &&
+               epoch_lost(journal, i) > 0);
     }
     return may;
 }
@@ -133,8 +134,10 @@ void count_lost_writes(const struct journal *journal, struct run_outcome *o)
         const struct write *w = &writes.items[i];
         revision_t kept = inherited(journal, w->epoch);
         exact = exact && kept != NOT_MEASURED;
-        lost += w->call->route->client->source < SOURCE_SETTLE &&
-                (w->undone || (kept != NOT_MEASURED && w->revision > kept));
+        const enum call_source source = w->call->route->client->source;
+        const bool is_lost = w->undone || (kept != NOT_MEASURED && w->revision > kept);
+        lost += is_lost && source != SOURCE_SETTLE && source != SOURCE_AUDIT;
+        o->lost_app_writes += is_lost && source == SOURCE_APPLICATION;
     }
     mem_free(journal->mem, writes.items);
     if (exact || lost > 0) {

@@ -357,7 +357,8 @@ struct run_outcome outcome_of_run(const struct journal *journal, const struct fi
     if (journal->system->has_only_keys) {
         o.lost_changes = 0;
     }
-    o.has_unseen_clients = has_other_clients(journal);
+    o.has_other_clients = has_other_clients(journal);
+    o.has_unseen_clients = history_lacks_calls(journal);
     for (size_t i = 0; i < journal->member_count; i++) {
         take_exits(journal, i, &o);
     }

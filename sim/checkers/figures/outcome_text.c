@@ -86,7 +86,7 @@ void harm_write(enum harm harm, int64_t amount, struct buf *out)
 static bool shows_only_states(const struct run_outcome *o)
 {
     return o->outage_ns == NOT_MEASURED ||
-           (o->has_unseen_clients && o->requests == 0 && o->recovery != RECOVERY_SERVES);
+           (o->has_other_clients && o->requests == 0 && o->recovery != RECOVERY_SERVES);
 }
 
 /* Claims no more than the run has checked. */
@@ -96,7 +96,7 @@ static const char *harmless_summary(const struct run_outcome *o)
         return "no check of an application failed";
     }
     if (o->has_unseen_clients) {
-        return "the cluster serves; the writes of your own clients were not checked";
+        return "the cluster serves; not all writes of your own clients were checked";
     }
     if (o->lost_writes != 0 || o->lost_changes > 0) {
         return "no application was harmed"; /* the grade covers only them */
@@ -188,7 +188,7 @@ static void write_losses(const struct run_outcome *o, struct buf *out)
                              ? "no read confirms them after a safety violation"
                              : "no final read has confirmed them");
     } else if (o->has_unseen_clients) {
-        buf_add_str(out, "; the writes of your own clients are not counted");
+        buf_add_str(out, "; not all writes of your own clients are counted");
     }
     buf_add_str(out, "\n");
 }

@@ -89,7 +89,7 @@ static void measure_database(struct measuring *m)
     int64_t size = 0;
     for (size_t i = journal->calls.calls.count; i-- > 0 && answer == NULL;) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->method == METHOD_STATUS && call->end == CALL_END_OK &&
+        if (call_is_own(call) && call->method == METHOD_STATUS && call->end == CALL_END_OK &&
             call->end_ns >= m->from_ns && call->end_ns <= m->to_ns &&
             pb_unpack(journal->mem, &etcdserverpb__status_response__descriptor,
                       call_bytes_read(call->answer, &bytes), &pb_limits_request, &answer) == 0) {

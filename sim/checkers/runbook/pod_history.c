@@ -173,7 +173,8 @@ struct member_request member_request_before(const struct journal *journal, enum 
 {
     struct member_request last = {.sent_ns = NEVER_NS};
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->method == method && call->queued_ns <= time_ns && !call_is_refused(call)) {
+        if (call_is_own(call) && call->method == method && call->queued_ns <= time_ns &&
+            !call_is_refused(call)) {
             last.sent_ns = call->queued_ns;
         }
     }

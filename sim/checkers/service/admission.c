@@ -3,17 +3,6 @@
  * knows a leader. */
 #include "impl.h"
 
-/* Returns when the client got the first message of a stream; INT64_MAX: never. */
-static int64_t first_received_ns(const struct call_log *log, const struct call *call)
-{
-    for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
-        if (log->messages.items[i].received) {
-            return log->messages.items[i].at_ns;
-        }
-    }
-    return INT64_MAX;
-}
-
 static bool is_for_learners(struct journal *journal, const struct call *call)
 {
     return call->method == METHOD_STATUS || call->method == METHOD_SNAPSHOT ||
@@ -125,7 +114,7 @@ static void check_call(const struct facts *facts, const struct call *call, size_
 {
     struct journal *journal = facts->journal;
     const struct member_facts *roles = &facts->members[member];
-    int64_t served_ns = first_received_ns(&journal->calls, call);
+    int64_t served_ns = call_first_response_ns(&journal->calls, call);
     served_ns = served_ns == INT64_MAX && call->end == CALL_END_OK ? call->end_ns : served_ns;
     bool served = served_ns != INT64_MAX;
     if (!served && call->end != CALL_END_ERROR) {

@@ -117,6 +117,9 @@ void check_alarm_members(const struct facts *facts)
     struct naming n = {.facts = facts, .journal = journal};
     map_init(&n.checked, journal->mem);
     ARRAY_EACH (call, journal->calls.calls) {
+        if (!call_is_checked(call)) {
+            continue;
+        }
         if (call->method == METHOD_STATUS) {
             check_status(&n, call);
         } else if (call->method == METHOD_ALARM) {

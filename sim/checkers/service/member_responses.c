@@ -349,12 +349,12 @@ struct failure *fail_member_answer(struct journal *journal, const struct call *c
 /* True if a configuration may have come and gone between two polls around the call. */
 static bool met_two_changes(const struct facts *facts, const struct call *call)
 {
-    const struct journal *journal = facts->journal;
     int64_t lag_ns = facts_view_lag_ns(facts);
     size_t changes = 0;
-    ARRAY_EACH (other, journal->calls.calls) {
-        if (is_change(other->method) && other->sent_ns <= call->end_ns + lag_ns &&
-            other->end_ns >= call->sent_ns - lag_ns && !call_is_refused(other)) {
+    ARRAY_EACH (index, facts->change_calls) {
+        const struct call *other = &facts->journal->calls.calls.items[*index];
+        if (other->sent_ns <= call->end_ns + lag_ns && other->end_ns >= call->sent_ns - lag_ns &&
+            !call_is_refused(other)) {
             changes++;
         }
     }

@@ -210,6 +210,9 @@ void check_refusals(const struct facts *facts)
     bool has_false_alarm = false;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &calls[i];
+        if (!call_is_checked(call)) {
+            continue;
+        }
         if (call->end == CALL_END_OK) {
             rule_held(journal, RULE_REFUSAL);
         }
@@ -226,7 +229,7 @@ void check_refusals(const struct facts *facts)
         /* An application may have caused it. Only the first overload is checked, because that takes
          * a pass over all calls. */
         bool unknown = err == ERR_ETCD_TOO_MANY
-                           ? overloaded || has_other_clients(journal)
+                           ? overloaded || history_lacks_calls(journal)
                            : others_may_have_written(journal, INT64_MIN, call->end_ns);
         const char *mistake =
             err == 0  ? (must ? "etcd's API does not define this error for this method" : NULL)

@@ -212,9 +212,12 @@ static int64_t token_used_ns(const struct enforcing *e, const struct call *call,
             return NOT_YET_NS;
         }
         if (!e->signs_tokens && other != call && other->route->user != NULL &&
-            other->route->login == call->route->login && other->end_ns > used_ns &&
-            member_of(e->journal, other) == member) {
-            used_ns = other->end_ns;
+            other->route->login == call->route->login && member_of(e->journal, other) == member) {
+            /* A request that its client has given up may still be on its way. */
+            const int64_t arrived_ns = other->end == CALL_END_ABANDONED
+                                           ? facts_app_arrived_by(e->facts, other, other->end_ns)
+                                           : other->end_ns;
+            used_ns = MAX(used_ns, arrived_ns);
         }
     }
     return used_ns;
@@ -299,6 +302,9 @@ void check_enforced(const struct facts *facts)
          i < journal->calls.calls.count && journal->failures.count <= failures + e.known_failures;
          i++) {
         const struct call *call = &journal->calls.calls.items[i];
+        if (!call_is_checked(call)) {
+            continue;
+        }
         if (call->end == CALL_END_ERROR && call->method <= METHOD_TXN) {
             count_refusal(&e, call);
         }

@@ -41,7 +41,8 @@ void check_transfers(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->method != METHOD_MOVE_LEADER || call->sent_order == CALL_NONE) {
+        if (call->method != METHOD_MOVE_LEADER || call->sent_order == CALL_NONE ||
+            !call_is_own(call)) {
             continue;
         }
         int64_t due_ns = call->sent_ns + facts->limits.hand_over_ns;

@@ -59,12 +59,12 @@ static bool has_level(const struct waiting *w, const struct call *call)
                             call->method != METHOD_MEMBER_ADD && call->method <= METHOD_HASH_KV);
 }
 
-/* The process of a command without an answer may have been ended, and etcdctl takes faults. */
+/* The process of a command without an answer may have been ended, and applications take faults. */
 static bool is_sender_sound(const struct waiting *w, const struct call *call)
 {
     enum call_source source = call->route->client->source;
     return source == SOURCE_COMMAND ? !w->has_hosts && call->end != CALL_END_NONE
-                                    : source != SOURCE_TOOL;
+                                    : !call_is_read_from_connection(call);
 }
 
 /* True if the call waits for small batches, or its missing answer may be large. */

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "journal/app_log.h"
 #include "journal/call_keys.h"
 #include "journal/call_parts.h"
 #include "journal/journal.h"
@@ -21,7 +22,7 @@ struct open_watch {
 
 struct open_call {
     enum call_method method;
-    uint32_t logged; /* index in journal.instance_calls, or CALL_NONE */
+    uint32_t logged; /* index in journal.calls, or CALL_NONE */
     const char *member;
     const void *connection;
     /* Indexes of its requests. A stream responds in their order, and has done so up to `next`. */
@@ -76,11 +77,6 @@ static bool blames_credentials(const char *error)
         }
     }
     return false;
-}
-
-static bool is_of_auth(enum call_method method)
-{
-    return method >= METHOD_AUTH_ENABLE;
 }
 
 bool app_request_waits(const struct app_request *request)
@@ -393,19 +389,19 @@ enum call_method app_method_of(const struct client_event *event)
     return method;
 }
 
-/* The requests of Auth have passwords, and its responses come without their content. */
-static bool is_logged(const struct app_decoder *d, const struct client_event *event)
+/* The journal knows a member by one URL, whatever port and scheme the program has used. */
+static const char *endpoint_of(const struct app_decoder *d, const struct client_event *event)
 {
-    return d->log != NULL && event->kind != CLIENT_NOTE && !is_of_auth(app_method_of(event));
+    const size_t member = member_index_at(d, address_of(event));
+    return member != SIZE_MAX ? d->journal->members[member].spec->client_url : event->endpoint;
 }
 
-static void begin_call(struct app_decoder *d, const struct client_event *event)
+static void begin_call(struct app_decoder *d, const struct client_event *event, uint32_t logged)
 {
     struct open_call *call = mem_zalloc(d->journal->mem, 1, sizeof(*call));
     call->method = app_method_of(event);
     call->member = member_at(d, address_of(event));
-    call->logged =
-        is_logged(d, event) ? (uint32_t)d->journal->instance_calls.calls.count - 1 : CALL_NONE;
+    call->logged = logged;
     call->connection = event->connection;
     map_put(&d->calls, (uintptr_t)event->call, call);
     take_request(d, call, event->bytes);
@@ -417,9 +413,7 @@ static void begin_call(struct app_decoder *d, const struct client_event *event)
 enum app_result app_result_of(const struct client_event *event)
 {
     const struct call call = {.end = CALL_END_ERROR, .status = (uint8_t)event->status};
-    /* A response of the JSON API that is too large to convert comes as an error. */
-    if (event->status == GRPC_OK || slice_starts_with(event->bytes, "{\"header\"") ||
-        slice_starts_with(event->bytes, "{\"result\"")) {
+    if (event->status == GRPC_OK) {
         return APP_SERVED;
     }
     /* Newer versions of etcd give this error the status of a rejection. */
@@ -462,8 +456,6 @@ static void end_call(struct app_decoder *d, struct open_call *call,
         app_keys_note_end(d, call->method, call->key_request,
                           result == APP_SERVED ? &event->bytes : NULL);
         pb_free(d->journal->mem, call->key_request);
-    } else if (is_stream && result == APP_SERVED) {
-        app_keys_note_unread(d);
     }
     bool is_abandoned = event->kind == CLIENT_ABANDONED;
     /* Each renewal of the JSON API is a stream of its own. */
@@ -492,9 +484,7 @@ static void end_call(struct app_decoder *d, struct open_call *call,
                        (event->status != GRPC_UNAVAILABLE || strstr(error, "no leader") != NULL);
     ARRAY_EACH (watch, call->watches) {
         add_loss(d, (struct app_loss){is_canceled ? APP_WATCH_CANCELED : APP_WATCH_CLOSED,
-                                      journal_now(d->journal), watch->id,
-                                      error != NULL ? error : "a response was too large to read",
-                                      watch->request});
+                                      journal_now(d->journal), watch->id, error, watch->request});
     }
     mem_free(d->journal->mem, call->requests.items);
     mem_free(d->journal->mem, call->watches.items);
@@ -549,12 +539,13 @@ static void on_call(struct observer *observer, const struct client_event *event)
     if (d->journal->calls.root_login != NULL) {
         root_login_note_script(d->journal->calls.root_login, event);
     }
-    if (is_logged(d, event)) {
-        d->log->observer.call(&d->log->observer, event);
-    }
     if (d->journal->phase == RUN_OVER) {
         return;
     }
+    const uint32_t logged =
+        event->kind != CLIENT_NOTE
+            ? app_log_note(d->journal->app_log, d->client, event, endpoint_of(d, event))
+            : CALL_NONE;
     if (event->kind == CLIENT_NOTE && event->status == GRPC_UNKNOWN) {
         d->view->requests.has_unread_connection = true;
         note_websocket(d, event);
@@ -565,7 +556,7 @@ static void on_call(struct observer *observer, const struct client_event *event)
         d->view->requests.got_page = true;
         d->view->requests.page_ns = journal_now(d->journal);
     } else if (event->kind == CLIENT_QUEUED) {
-        begin_call(d, event);
+        begin_call(d, event, logged);
     } else if (call != NULL && event->kind == CLIENT_MESSAGE_OUT) {
         take_request(d, call, event->bytes);
     } else if (call != NULL && event->kind == CLIENT_MESSAGE_IN) {
@@ -574,6 +565,7 @@ static void on_call(struct observer *observer, const struct client_event *event)
                (event->kind == CLIENT_FINISHED || event->kind == CLIENT_ABANDONED)) {
         end_call(d, call, event);
     }
+    d->journal->lacks_app_calls |= d->view->requests.has_unread_connection;
 }
 
 /* Processes -------------------------------------------------------------------------------------*/
@@ -585,13 +577,14 @@ void app_decoder_init(struct app_decoder *d, struct journal *journal, struct ins
     map_init(&d->leases_by_id, journal->mem);
 }
 
-struct observer *app_decoder_begin(struct app_decoder *d)
+struct observer *app_decoder_begin(struct app_decoder *d, enum call_source source)
 {
     d->has_lost_power = false;
     d->stopped_ns = 0;
-    if (d->journal->record != NULL) {
-        d->records_keys = true;
-        d->log = call_log_client(&d->journal->instance_calls, d->view->name, SOURCE_TOOL);
+    d->records_keys |= d->journal->record != NULL;
+    d->client = app_log_begin(d->journal->app_log, d->view->name, source);
+    if (source == SOURCE_APPLICATION) {
+        d->client->group = (uint32_t)(d->view - d->journal->instances);
     }
     return &d->listener;
 }
@@ -600,8 +593,8 @@ void app_decoder_note_stop(struct app_decoder *d)
 {
     d->stopped_ns = journal_now(d->journal);
     *PUSH(d->journal, d->view->requests.exits) = (struct app_exit){d->stopped_ns, true};
-    if (d->log != NULL) {
-        d->log->stopped_ns = d->stopped_ns;
+    if (d->client != NULL) {
+        d->client->stopped_ns = d->stopped_ns;
     }
 }
 

@@ -239,7 +239,7 @@ static void on_call(struct observer *observer, const struct client_event *event)
         return;
     }
     struct client_event recorded;
-    if (log->root_login != NULL) {
+    if (log->root_login != NULL && client->source < SOURCE_APPLICATION) {
         recorded = *event;
         recorded.bytes = root_login_note_own(log->root_login, client->source, event);
         event = &recorded;
@@ -292,6 +292,15 @@ void call_log_init(struct call_log *log, struct mem *mem, int64_t (*now_ns)(void
     map_init(&log->attempts, mem);
     map_init(&log->routes, mem);
     buf_init(&log->scratch, mem);
+}
+
+int64_t call_first_response_ns(const struct call_log *log, const struct call *call)
+{
+    uint32_t i = call->first_message;
+    while (i != CALL_NONE && !log->messages.items[i].received) {
+        i = log->messages.items[i].next;
+    }
+    return i != CALL_NONE ? log->messages.items[i].at_ns : INT64_MAX;
 }
 
 bool call_raises_corrupt(const struct call *call, struct mem *mem)

@@ -19,7 +19,14 @@ void *call_log_copy(struct call_log *log, const void *ptr, size_t size, size_t a
         at = 0;
     }
     log->block_used = at + size;
+    log->copied_bytes += size;
     return memcpy(log->blocks.items[log->blocks.count - 1] + at, ptr, size);
+}
+
+uint64_t call_log_bytes(const struct call_log *log)
+{
+    return log->copied_bytes + log->calls.count * sizeof(struct call) +
+           log->messages.count * sizeof(struct call_message);
 }
 
 /* Reads a varint that call_bytes_keep has written, so it ends before the memory does. */

@@ -209,8 +209,7 @@ void call_write_request(const struct call *call, const struct subjects *brief, s
 static void write_missing_end(const struct call *call, struct buf *scratch, struct buf *out)
 {
     bool is_stream = call->first_message != CALL_NONE;
-    bool is_read_from_connection = call->route->client->source == SOURCE_TOOL;
-    if (call->end == CALL_END_NONE && !is_stream && !is_read_from_connection) {
+    if (call->end == CALL_END_NONE && !is_stream && !call_is_read_from_connection(call)) {
         buf_add_str(out, "no response");
         return;
     }
@@ -219,7 +218,7 @@ static void write_missing_end(const struct call *call, struct buf *scratch, stru
         buf_add_str(out, "still open at the end");
     } else if (call->was_interrupted) {
         buf_add_str(out, "still open when the program was stopped");
-    } else if (is_read_from_connection) {
+    } else if (call_is_read_from_connection(call)) {
         /* Its client may have given up, or have lost the connection. */
         text_printable(out,
                        is_stream ? slice_str("closed") : call_bytes_read(call->answer, scratch));

@@ -108,7 +108,9 @@ struct endpoints endpoints_of_call(const struct journal *journal, const struct c
     switch (client->source) {
     case SOURCE_COMMAND: return of_command(journal, call);
     case SOURCE_LOAD: return of_load(journal, &journal->s->loads[client->group], call->queued_ns);
-    case SOURCE_TOOL: return (struct endpoints){.has_own_host = true};
+    case SOURCE_TOOL:
+    case SOURCE_APPLICATION:
+    case SOURCE_UNCHECKED: return (struct endpoints){.has_own_host = true};
     default: return (struct endpoints){.members = voters_at(journal, call->queued_ns)};
     }
 }

@@ -1,4 +1,4 @@
-/* What the clients may have done whose calls are not in journal.calls. */
+/* What applications, pods and other clients beside Quorate's own may have done. */
 #include "journal/other_clients.h"
 
 #include "base/each.h"

@@ -100,7 +100,7 @@ void own_writes_visit(const struct journal *journal,
         const bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
                             call->method == METHOD_TXN || call->method == METHOD_LEASE_GRANT ||
                             call->method == METHOD_LEASE_REVOKE;
-        if (writes && call->route->client->source != SOURCE_TOOL && call->sent_order != CALL_NONE &&
+        if (writes && !call_is_read_from_connection(call) && call->sent_order != CALL_NONE &&
             call->end != CALL_END_UNPROCESSED && !call_is_refused(call)) {
             visit_call(&(struct walk){visit, data, call, 0}, journal->mem);
         }

@@ -44,7 +44,7 @@ size_t epoch_rival(const struct journal *journal, size_t epoch)
         const struct call *call = &journal->calls.calls.items[i];
         bool of_keys = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
                        call->method == METHOD_TXN || method_is_range(call->method);
-        if (!of_keys || call->end != CALL_END_OK ||
+        if (!of_keys || !call_is_checked(call) || call->end != CALL_END_OK ||
             call->end_ns < journal->epochs.items[epoch].served_ns ||
             call->end_ns <= journal->epochs.items[epoch].time_ns) {
             continue;

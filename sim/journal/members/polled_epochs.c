@@ -65,7 +65,7 @@ revision_t epoch_acknowledged(const struct journal *journal, size_t epoch, int64
     revision_t last = 0;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->end != CALL_END_OK || call->end_ns >= time_ns ||
+        if (!call_is_checked(call) || call->end != CALL_END_OK || call->end_ns >= time_ns ||
             epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
                              call->sent_ns) != epoch ||
             writes_of(call, NULL) == WRITES_NEVER) {
@@ -95,8 +95,8 @@ void epochs_correct(struct journal *journal)
     }
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->sent_order == CALL_NONE || call->end == CALL_END_UNPROCESSED ||
-            writes_of(call, NULL) == WRITES_NEVER) {
+        if (!call_is_checked(call) || call->sent_order == CALL_NONE ||
+            call->end == CALL_END_UNPROCESSED || writes_of(call, NULL) == WRITES_NEVER) {
             continue;
         }
         size_t member = journal_find_endpoint(journal, call->route->endpoint);

@@ -116,7 +116,8 @@ static void visit_answer(struct part_visitor *visitor, const ProtobufCMessage *p
 static void read_request(struct reading *r, const struct call *call)
 {
     struct written *w = &r->found.calls[r->call];
-    bool sent = call->sent_order != CALL_NONE && call->end != CALL_END_UNPROCESSED;
+    bool sent =
+        call_is_checked(call) && call->sent_order != CALL_NONE && call->end != CALL_END_UNPROCESSED;
     w->member = sent ? call_responder(r->journal, call) : SIZE_MAX;
     w->at_any_member = sent && w->member == SIZE_MAX && call_went_to_proxy(r->journal, call);
     w->epoch = w->member != SIZE_MAX ? epoch_of_machine(r->journal, w->member, call->sent_ns) : 0;

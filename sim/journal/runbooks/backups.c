@@ -64,7 +64,7 @@ size_t content_epoch(const struct journal *journal, const struct database_conten
     for (size_t i = journal->calls.calls.count; i-- > 0;) {
         const struct call *call = &journal->calls.calls.items[i];
         const struct stored_put put = acknowledged_put(journal, call);
-        if (put.revision == 0 || put.revision > content->revision) {
+        if (!call_is_own(call) || put.revision == 0 || put.revision > content->revision) {
             continue;
         }
         if (content_has(content, put.hash, put.revision)) {

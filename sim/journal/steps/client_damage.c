@@ -82,8 +82,8 @@ static const char *gap_in_checks(const struct journal *journal)
     if (!journal_goes_on(journal) || journal->timeline_incomplete) {
         return "the run ended early";
     }
-    if (has_other_clients(journal)) {
-        return "the responses to applications are not checked";
+    if (history_lacks_calls(journal)) {
+        return "not all responses to applications are checked";
     }
     if (journal->s->audit == AUDIT_NONE) {
         return "with `audit: none`, nobody has read the state of the members";
@@ -113,7 +113,7 @@ static size_t responses_after(const struct journal *journal, int64_t time_ns)
 {
     size_t count = 0;
     ARRAY_EACH (call, journal->calls.calls) {
-        count += call->end == CALL_END_OK && call->end_ns > time_ns;
+        count += call_is_checked(call) && call->end == CALL_END_OK && call->end_ns > time_ns;
     }
     return count;
 }

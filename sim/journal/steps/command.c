@@ -86,7 +86,7 @@ const char *root_password(const struct call_log *log, size_t attempt, struct mem
     }
     for (size_t i = log->calls.count; i > 0; i--) {
         const struct call *call = &log->calls.items[i - 1];
-        if (!may_have_succeeded(call)) {
+        if (!call_is_own(call) || !may_have_succeeded(call)) {
             continue;
         }
         enabled = enabled || call->method == METHOD_AUTH_ENABLE;

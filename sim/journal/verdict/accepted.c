@@ -1,6 +1,7 @@
 #include "journal/accepted.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "journal/known.h"
 
@@ -18,16 +19,48 @@ bool rule_is_expectation(const struct rule *rule)
            rule == rule_at(RULE_EPOCH_LOST);
 }
 
+bool failure_is_of_application_call(const struct journal *journal, const struct failure *f)
+{
+    const uint32_t numbers[] = {f->calls.failed, f->calls.earlier};
+    for (size_t i = 0; i < COUNT(numbers) && f->verdict >= VERDICT_STALLED; i++) {
+        if (numbers[i] != 0 &&
+            call_is_of_application(&journal->calls.calls.items[numbers[i] - 1])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_listed_as_known(const struct journal *journal, const struct failure *f)
+{
+    const struct run_failure listed = {f->row, f->checker, f->text, f->match, f->layout, f->cause};
+    return known_has(journal->options.known, journal->given, &listed);
+}
+
+static bool has_unmet_expectation(const struct journal *journal)
+{
+    ARRAY_EACH (f, journal->failures) {
+        if (f->verdict == VERDICT_UNMET && rule_is_expectation(f->row) &&
+            !is_listed_as_known(journal, f)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A stall that has ended the run, such as one in the warm-up, is more than a warning: the
  * application has not been tested. */
 static enum acceptance acceptance_of(const struct journal *journal, const struct failure *f)
 {
-    const struct run_failure listed = {f->row, f->checker, f->text, f->match, f->layout, f->cause};
-    if (known_has(journal->options.known, journal->given, &listed)) {
+    if (is_listed_as_known(journal, f)) {
         return ACCEPTED_AS_KNOWN;
     }
-    bool warns = journal->given->warns_of_known_stalls && !journal->halted;
-    return warns && failure_is_known_stall(f) ? ACCEPTED_AS_WARNING : NOT_ACCEPTED;
+    if (!journal->given->warns_of_known_stalls || journal->halted || f->match.bug == NULL) {
+        return NOT_ACCEPTED;
+    }
+    const bool has_survived =
+        failure_is_of_application_call(journal, f) && !has_unmet_expectation(journal);
+    return failure_is_known_stall(f) || has_survived ? ACCEPTED_AS_WARNING : NOT_ACCEPTED;
 }
 
 void journal_accept_failures(struct journal *journal)
@@ -41,10 +74,10 @@ void journal_accept_failures(struct journal *journal)
         const char *text =
             f->acceptance == ACCEPTED_AS_KNOWN
                 ? text_printf(journal->mem, "--known has accepted the failure %s", f->checker)
-                : text_printf(
-                      journal->mem,
-                      "the failure %s is only a warning, because it is etcd's known stall %s",
-                      f->checker, f->match.bug->name);
+                : text_printf(journal->mem,
+                              "the failure %s is only a warning, because it is etcd's known %s %s",
+                              f->checker, f->verdict == VERDICT_STALLED ? "stall" : "bug",
+                              f->match.bug->name);
         /* The page has lines of its own about it. */
         *PUSH(journal, journal->caveats) =
             (struct caveat){CAVEAT_ACCEPTED, text, 1, .is_routine = true};

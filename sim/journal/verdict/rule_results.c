@@ -21,7 +21,7 @@ static unsigned needs_lacking(const struct journal *journal)
            (journal->calls_held_back ? NEEDS_FREE_STREAMS : 0) |
            (journal->drawn.focus == FOCUS_RECOVERY && journal->epochs.count > 1 ? NEEDS_NO_RECOVERY
                                                                                 : 0) |
-           (has_other_clients(journal) ? NEEDS_KNOWN_CLIENTS : 0) |
+           (history_lacks_calls(journal) ? NEEDS_KNOWN_CLIENTS : 0) |
            (journal->cut_short ? NEEDS_WHOLE_RUN : 0);
 }
 

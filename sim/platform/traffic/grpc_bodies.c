@@ -161,7 +161,11 @@ void grpc_end_response(struct traffic *t, struct exchange *x)
         buf_printf(&x->error, "the response has HTTP status %s and no gRPC status", x->status);
         observed_finish(t, x, GRPC_UNKNOWN, buf_slice(&x->error), exchange_is_refused(x));
     } else if (x->grpc_status != GRPC_OK) {
-        observed_finish(t, x, x->grpc_status, buf_slice(&x->error), false);
+        /* A server need not offer a compression. It does have to offer the methods of the API. */
+        const bool lacks_compression =
+            x->grpc_status == GRPC_UNIMPLEMENTED &&
+            slice_starts_with(buf_slice(&x->error), "grpc: Decompressor is not installed");
+        observed_finish(t, x, x->grpc_status, buf_slice(&x->error), lacks_compression);
     } else if (x->method != NULL && !x->api->streams[1] && !x->has_response) {
         observed_unreadable(t, x, true, "a call has succeeded without a response");
     } else {

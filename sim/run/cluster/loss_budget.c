@@ -79,7 +79,8 @@ static bool is_known_to_all(const struct cluster *cluster, size_t member)
 static bool has_written_since(const struct journal *journal, int64_t time_ns)
 {
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->method == METHOD_PUT && call->end == CALL_END_OK && call->sent_ns > time_ns) {
+        if (call_is_own(call) && call->method == METHOD_PUT && call->end == CALL_END_OK &&
+            call->sent_ns > time_ns) {
             return true;
         }
     }

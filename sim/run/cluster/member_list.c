@@ -266,7 +266,7 @@ static bool is_own_addition(struct cluster *cluster, const char *urls)
     bool found = false;
     for (size_t i = 0; i < log->calls.count && !found; i++) {
         const struct call *call = &log->calls.items[i];
-        found = call->method == METHOD_MEMBER_ADD && call->route->client->source != SOURCE_TOOL &&
+        found = call->method == METHOD_MEMBER_ADD && !call_is_read_from_connection(call) &&
                 (call->end == CALL_END_NONE || call->end_ns > cluster_now(cluster) - STEP_LAG_NS) &&
                 !call_is_refused(call) &&
                 text_find(call_bytes_read(call->request, &scratch), urls) >= 0;

@@ -167,6 +167,9 @@ static bool calls_show_alarm(const struct journal *journal)
 {
     for (size_t i = journal->calls.calls.count; i-- > 0;) {
         const struct call *call = &journal->calls.calls.items[i];
+        if (!call_is_own(call)) {
+            continue;
+        }
         if (call->status == GRPC_DATA_LOSS ||
             call_has_error(call, ERR_ETCD_NO_SPACE, journal->mem)) {
             return true;

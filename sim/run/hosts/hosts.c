@@ -197,7 +197,7 @@ static void boot(struct host *host)
                                .arg_count = 1,
                                .vars = vars,
                                .var_count = 2,
-                               .listener = app_decoder_begin(&host->decoder),
+                               .listener = app_decoder_begin(&host->decoder, SOURCE_UNCHECKED),
                                .ended = on_task_ended,
                                .data = host};
     const struct exec_hooks hooks = {may_start, on_signaled, on_served, on_member_ended, host};

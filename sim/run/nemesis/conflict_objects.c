@@ -170,6 +170,16 @@ static bool is_candidate(const struct call *call)
     return call->sent_order != CALL_NONE && (source == SOURCE_LOAD || source == SOURCE_COMMAND);
 }
 
+/* Returns how many calls the log has since the last so many of Quorate's own clients began. */
+static size_t calls_back(const struct call_log *log, size_t own_calls)
+{
+    size_t back = 0;
+    while (back < log->calls.count && own_calls > 0) {
+        own_calls -= call_is_own(&log->calls.items[log->calls.count - ++back]);
+    }
+    return back;
+}
+
 /* Computation takes no time, so a goroutine that has just been paused most likely serves the
  * request that was sent last. That may have gone to another member. */
 static void take_newest_open_call(struct search *s, size_t member)
@@ -177,7 +187,7 @@ static void take_newest_open_call(struct search *s, size_t member)
     const struct call_log *log = &s->journal->calls;
     const struct call *newest = NULL;
     int64_t newest_ns = INT64_MIN;
-    for (size_t back = 1; back <= MIN(log->calls.count, OPEN_CALLS_BACK); back++) {
+    for (size_t back = 1, most = calls_back(log, OPEN_CALLS_BACK); back <= most; back++) {
         const struct call *call = &log->calls.items[log->calls.count - back];
         if (!is_candidate(call) || call->end != CALL_END_NONE) {
             continue;
@@ -209,7 +219,7 @@ struct conflict_objects conflict_objects_find(struct journal *journal, size_t me
                        .found = {.topics = function != NULL ? topics_of(function) : TOPIC_DATABASE,
                                  .revision = MAX(journal->members[member].revision, 1)}};
     take_newest_open_call(&s, member);
-    for (size_t back = 1; back <= MIN(log->calls.count, RECENT_CALLS_BACK); back++) {
+    for (size_t back = 1, most = calls_back(log, RECENT_CALLS_BACK); back <= most; back++) {
         const struct call *call = &log->calls.items[log->calls.count - back];
         if (is_candidate(call)) {
             take_call(&s, call);

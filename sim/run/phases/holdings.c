@@ -283,6 +283,7 @@ static size_t begin_outage(const struct waiting *w, uint64_t instances)
     struct fault *fault =
         journal_add_fault(w->journal, OUTAGE_LABEL, "partition", buf_cstr(&names));
     fault->title = text_printf(w->journal->mem, "final outage: isolate %s", fault->target);
+    fault->instance_links = instances;
     journal_add_row(w->journal, ROW_PLAIN, "settle", fault->title);
     visit_links(w->t, instances, block);
     return w->journal->faults.count - 1;

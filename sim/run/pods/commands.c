@@ -114,7 +114,7 @@ bool pod_command_run(struct pod_command *command, struct text_list args, struct 
     start.arg_count = args.count;
     start.vars = pod->vars.items;
     start.var_count = pod->vars.count;
-    start.listener = app_decoder_begin(&idle->decoder);
+    start.listener = app_decoder_begin(&idle->decoder, SOURCE_UNCHECKED);
     start.printed = on_line;
     start.data = command;
     container_enter(pod, pod_container(pod), &start);

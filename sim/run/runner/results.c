@@ -11,10 +11,8 @@ void run_write(const struct run *run, const char *build, struct buf *out)
 
 struct run_calls run_calls(const struct run *run)
 {
-    struct run_calls calls = {.log = &run->journal->calls,
-                              .s = run->s,
-                              .zero_ns = run->journal->zero_ns,
-                              .of_instances = &run->journal->instance_calls};
+    struct run_calls calls = {
+        .log = &run->journal->calls, .s = run->s, .zero_ns = run->journal->zero_ns};
     added_flags_find(&calls.added_flags, run->journal->options.target, run->s,
                      &run->journal->options.apps);
     return calls;

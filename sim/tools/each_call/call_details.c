@@ -12,7 +12,7 @@
 /* Returns NULL if the call of the request was not recorded. */
 static const struct call *call_of(const struct journal *journal, const struct app_request *request)
 {
-    return request->call != CALL_NONE ? &journal->instance_calls.calls.items[request->call] : NULL;
+    return request->call != CALL_NONE ? &journal->calls.calls.items[request->call] : NULL;
 }
 
 /* Keys and transactions -------------------------------------------------------------------------*/
@@ -65,7 +65,7 @@ struct call_shape call_shape_of(const struct journal *journal, const struct app_
 struct watch_events watch_events_of(const struct journal *journal, const struct app_requests *all,
                                     size_t request, int64_t from_ns)
 {
-    const struct call_log *log = &journal->instance_calls;
+    const struct call_log *log = &journal->calls;
     const struct app_request *r = &all->list.items[request];
     const struct call *call = call_of(journal, r);
     struct watch_events events = {.end_ns = INT64_MAX};
@@ -125,12 +125,12 @@ const char *watch_unleased_key(const struct journal *journal, const struct app_r
                                size_t request, struct mem *mem)
 {
     const struct watched_range *range = range_of(all, request);
-    const struct call_log *log = &journal->instance_calls;
+    const struct call_log *log = &journal->calls;
     const char *found = NULL;
     for (size_t i = 0; range != NULL && found == NULL && i < log->calls.count; i++) {
         const struct call *call = &log->calls.items[i];
         Etcdserverpb__RangeResponse *read =
-            method_is_range(call->method) ? call_response(call, mem) : NULL;
+            method_is_range(call->method) && !call_is_own(call) ? call_response(call, mem) : NULL;
         for (size_t k = 0; read != NULL && k < read->n_kvs && found == NULL; k++) {
             const struct slice key = pb_slice(read->kvs[k]->key);
             if (read->kvs[k]->lease == 0 && key_span_has(range->span, key) && is_plain(key)) {

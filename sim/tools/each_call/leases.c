@@ -40,7 +40,7 @@ static bool begins_ttl(const struct app_request *r)
 static void *next_message(const struct journal *journal, const struct call *call, bool is_response,
                           uint32_t *last)
 {
-    const struct call_log *log = &journal->instance_calls;
+    const struct call_log *log = &journal->calls;
     for (uint32_t i = *last == 0 ? call->first_message : log->messages.items[*last - 1].next;
          i != CALL_NONE; i = log->messages.items[i].next) {
         *last = i + 1;
@@ -59,7 +59,7 @@ struct stream_position {
 static struct request_lease read_lease(const struct journal *journal, const struct app_request *r,
                                        struct stream_position *at)
 {
-    const struct call *call = &journal->instance_calls.calls.items[r->call];
+    const struct call *call = &journal->calls.calls.items[r->call];
     const bool is_stream = call->first_message != CALL_NONE;
     struct named_lease named = {.visitor = {visit_lease}};
     ProtobufCMessage *request = is_stream ? next_message(journal, call, false, &at->request)
@@ -84,7 +84,7 @@ const struct request_lease *request_leases_read(const struct journal *journal,
     struct mem *mem = journal->mem;
     struct request_lease *leases = mem_zalloc(mem, all->list.count + 1, sizeof(leases[0]));
     struct stream_position *positions =
-        mem_zalloc(mem, journal->instance_calls.calls.count + 1, sizeof(positions[0]));
+        mem_zalloc(mem, journal->calls.calls.count + 1, sizeof(positions[0]));
     for (size_t i = 0; i < all->list.count; i++) {
         const struct app_request *r = &all->list.items[i];
         if (r->call != CALL_NONE && r->method != APP_CONNECT && r->method != METHOD_WATCH) {

@@ -23,7 +23,7 @@ int replay_list_calls(const struct replay *r, const struct run_calls *calls)
     filter.until_ns = r->until_ns;
     if (call_list_write(calls, &filter, r->json, &out) == 0) {
         messages_error(r->messages, "none of the %zu calls matches the options",
-                       call_list_count(calls));
+                       calls->log->calls.count);
     }
     messages_add(r->output, "%s", buf_cstr(&out));
     return verdict_exit(saved_run_verdict(&r->kept));

@@ -55,7 +55,7 @@ static void name_txn(const struct call *call, struct seen_call *seen, struct mem
 static void add_watch_events(struct observation *seen, const struct journal *journal,
                              const struct call *call, size_t instance, struct mem *mem)
 {
-    const struct call_log *log = &journal->instance_calls;
+    const struct call_log *log = &journal->calls;
     for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
         const struct call_message *message = &log->messages.items[i];
         Etcdserverpb__WatchResponse *response =
@@ -88,7 +88,7 @@ static void add_calls(struct observation *seen, const struct journal *journal, s
             continue;
         }
         const struct call *call =
-            r->call != CALL_NONE ? &journal->instance_calls.calls.items[r->call] : NULL;
+            r->call != CALL_NONE ? &journal->calls.calls.items[r->call] : NULL;
         struct seen_call *added = ARRAY_PUSH(mem, seen->calls);
         *added = (struct seen_call){.sent_ns = time_of(journal, r->sent_ns),
                                     .end_ns = time_of(journal, r->end_ns),

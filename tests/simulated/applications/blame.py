@@ -105,8 +105,8 @@ class Acceptance(Case):
     def test_a_campaign_counts_its_warnings_and_a_stored_run_has_no_violation(self):
         file = known_bug(self, STALL, WARN + "expect: [{at: end, ops-ok: '>= 1'}]")
         said = self.quorate("campaign", *file, "--seeds", "1..1", "--known", STALL, "--brief", "--junit", "j.xml")
-        self.assertIn(f"warning: etcd stalled because of its known bug {STALL}", (self.dir / "j.xml").read_text())
-        self.assertRegex(said, rf"(?s)warning: etcd stalled because of its known bug {STALL} in 1 run.*held in 1 run")
+        self.assertIn(f"warning: etcd showed its known bug {STALL}", (self.dir / "j.xml").read_text())
+        self.assertRegex(said, rf"(?s)warning: etcd showed its known bug {STALL} in 1 run.*held in 1 run")
         self.assertNotIn("matched no failure", said)
         self.quorate("run", *file, "--db", "r.db")
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db"))

@@ -307,9 +307,9 @@ class Runner(Case):
         (self.dir / "t.sh").write_text('quoratectl put a 1 && echo 1 >"${1#*=}/covcounters"')
         self.quorate("run", "controlled", "--", "sh", "t.sh", f"-test.gocoverdir={self.dir}/gone/gocoverdir")
 
-    def test_the_caveats_of_every_application_need_verbose(self):
+    def test_an_application_whose_calls_are_read_leaves_no_check_inconclusive(self):
         self.assertNotIn("caveat", script(self, "quoratectl put a 1"))
-        self.assertIn("the check of permissions was inconclusive", script(self, "quoratectl put a 1", "--verbose"))
+        self.assertNotIn("inconclusive", script(self, "quoratectl put a 1", "--verbose"))
 
 
 class LostResponses(Case):

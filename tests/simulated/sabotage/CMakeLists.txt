@@ -6,3 +6,4 @@ add_executable(break_etcd break_etcd.c ${CMAKE_SOURCE_DIR}/tests/support/broken_
 quorate_test_code(break_etcd support_code symbols)
 quorate_test(cases slow COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sabotage.py ${QUORATE} $<TARGET_FILE:break_etcd>)
 quorate_python_tests(invariance.py slow ARGS $<TARGET_FILE:break_etcd>)
+quorate_python_tests(app_traffic.py integration ARGS $<TARGET_FILE:break_etcd>)

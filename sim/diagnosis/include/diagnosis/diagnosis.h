@@ -135,8 +135,9 @@ struct diagnosis {
     struct listed_steps steps; /* up to the failure */
     bool is_only_symptom;      /* the interval is that of a stall, whose cause may be older */
     bool is_leak;              /* its verdict is `stalled`, although the cluster may have served */
-    const char *when;          /* "from 1.000s to 2.000s" */
-    const char *involved;      /* "n1 n3" */
+    bool follows_wrong_response; /* an application has failed, and that is the cause */
+    const char *when;            /* "from 1.000s to 2.000s" */
+    const char *involved;        /* "n1 n3" */
     /* The wait for a TCP retransmission that has led to it, with a remedy; "": none has. */
     const char *network;
     const char *last_line; /* of the one instance that the failed step has waited for; or "" */

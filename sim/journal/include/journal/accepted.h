@@ -9,6 +9,9 @@
 bool failure_is_known_stall(const struct failure *f);
 /* True if the rule checks a step, an expectation or an application, and not the server. */
 bool rule_is_expectation(const struct rule *rule);
+/* True if a member has given an application a wrong response, or a response that contradicts one to
+ * an application. */
+bool failure_is_of_application_call(const struct journal *journal, const struct failure *f);
 /* Applies options.known and `known-stalls`. To be called once, when all failures are named. */
 void journal_accept_failures(struct journal *journal);
 /* True if an earlier failure of the same bug, or else with the same identifier, was accepted. */

@@ -224,20 +224,27 @@ struct fault {
     int64_t from_ns;
     /* When its step ended it; NEVER_NS: not yet. Something else may have: see fault_end_ns. */
     int64_t to_ns;
-    size_t step;           /* its index, plus 1; 0: it has none */
-    unsigned subjects;     /* a set of enum fault_subject */
-    size_t first_healing;  /* index of the first in journal.healings that can end it */
-    uint64_t instances;    /* those that it hits */
-    uint64_t client_links; /* the members whose links to clients it may affect */
-    uint64_t link_ends[2]; /* it affects only the links between these two sets of members */
-    bool once;             /* true if it happens in a moment and has no end, as a jump of a clock */
-    bool hits_one_call;    /* of an application, so it explains nothing that other clients see */
-    unsigned effects;      /* a set of enum effect */
-    uint64_t victims;      /* the members that it hits; 0 for a fault of links */
-    int64_t lag_ns;        /* for how long after its end it can still delay a message */
+    size_t step;             /* its index, plus 1; 0: it has none */
+    unsigned subjects;       /* a set of enum fault_subject */
+    size_t first_healing;    /* index of the first in journal.healings that can end it */
+    uint64_t instances;      /* those that it hits */
+    uint64_t instance_links; /* those whose links to members it may affect; see instance_bit */
+    uint64_t client_links;   /* the members whose links to clients it may affect */
+    uint64_t link_ends[2];   /* it affects only the links between these two sets of members */
+    bool once;            /* true if it happens in a moment and has no end, as a jump of a clock */
+    bool hits_one_call;   /* of an application, so it explains nothing that other clients see */
+    unsigned effects;     /* a set of enum effect */
+    uint64_t victims;     /* the members that it hits; 0 for a fault of links */
+    int64_t lag_ns;       /* for how long after its end it can still delay a message */
     int64_t waited_ns;    /* the end of the last struct tcp_wait of a member that began during it */
     const char *function; /* of its failpoint; NULL: none */
 };
+
+/* Beside the most instances that a scenario can have, the command after `--` shares a bit. */
+static inline uint64_t instance_bit(size_t instance)
+{
+    return UINT64_C(1) << instance % SCENARIO_INSTANCES_MAX;
+}
 
 /* True if the fault may affect a link between the two sets, in either direction. */
 static inline bool fault_lies_between(const struct fault *fault, uint64_t some, uint64_t others)

@@ -1,8 +1,8 @@
 /* When faults have ended, by their own steps or by anything else: a start, an exit, another fault,
  * or the recovery.
  *
- * This is for explanations and pictures. Checkers read `to_ns` of a fault, which only its own step
- * sets. */
+ * This is for explanations, pictures and the faults of applications. For members, checkers read
+ * `to_ns` of a fault, which only its own step sets. */
 #ifndef JOURNAL_FAULT_ENDS_H
 #define JOURNAL_FAULT_ENDS_H
 

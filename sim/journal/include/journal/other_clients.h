@@ -1,4 +1,4 @@
-/* Whether the journal knows all requests of the clients whose calls are not in journal.calls. */
+/* Whether the journal knows all requests of the clients beside Quorate's own. */
 #ifndef JOURNAL_OTHER_CLIENTS_H
 #define JOURNAL_OTHER_CLIENTS_H
 

@@ -9,10 +9,7 @@
 struct run_calls {
     const struct call_log *log;
     const struct scenario *s;
-    int64_t zero_ns; /* the time of the log at which the timeline begins */
-    /* The calls of applications, which are numbered after the others; may be NULL. A trace has them
-     * as lines of their own. */
-    const struct call_log *of_instances;
+    int64_t zero_ns;                /* the time of the log at which the timeline begins */
     struct added_flags added_flags; /* for JSON */
 };
 
@@ -29,7 +26,6 @@ struct call_filter {
 
 /* Returns the first word of a list of methods that is no method; empty if there is none. */
 struct slice call_list_unknown_method(const char *methods);
-size_t call_list_count(const struct run_calls *calls);
 /* Appends the calls as text or as one JSON object, and returns their number. */
 size_t call_list_write(const struct run_calls *calls, const struct call_filter *filter, bool json,
                        struct buf *out);
@@ -51,7 +47,8 @@ struct call_line {
 };
 
 /* Moves to the next line if that is before this time of the timeline, and replaces `text` by its
- * text. Otherwise returns false. The cursor's memory is from that of `text`. */
+ * text. Otherwise returns false. The cursor's memory is from that of `text`. It skips the calls of
+ * applications, which a trace has as lines of their own. */
 bool call_cursor_next(struct call_cursor *cursor, const struct run_calls *calls, int64_t before_ns,
                       struct call_line *line, struct buf *text);
 

@@ -23,9 +23,9 @@ enum caveat_kind {
 
 struct caveat {
     enum caveat_kind kind;
-    const char *text;        /* that of a gap has no times or IDs, because campaigns compare it */
-    size_t count;            /* how often it applied */
-    bool is_routine;         /* every run with an application has it, so only --verbose prints it */
+    const char *text; /* that of a gap has no times or IDs, because campaigns compare it */
+    size_t count;     /* how often it applied */
+    bool is_routine;  /* every run with unchecked clients has it, so only --verbose prints it */
     const char *skip_reason; /* of the skipped checkers that it lists; otherwise NULL */
     unsigned exemption;      /* the enum exemption_name that has added it; 0: none */
     int line;                /* in the scenario, if `text` begins with "line N: "; otherwise 0 */

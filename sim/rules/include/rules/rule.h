@@ -40,8 +40,8 @@
     X(NO_RECOVERY, "no-drawn-recovery",                                                         \
       "the swarm profile `recovery` has not started a new cluster",                             \
       "the swarm profile `recovery` started a new cluster")                                     \
-    X(KNOWN_CLIENTS, "known-clients", "only the built-in clients send requests",                \
-      "an application or the console sends its own requests")                                   \
+    X(KNOWN_CLIENTS, "known-clients", "the calls of all clients are checked",                   \
+      "some calls of an application or the console are not checked")                            \
     X(ORDINARY, "ordinary-work",                                                                \
       "batch sizes and the work per event loop iteration are at their defaults, no request or " \
       "response exceeds 32 KiB, no snapshot exceeds 1 MiB, and no relevant CPU is slowed down", \

@@ -315,6 +315,31 @@ static bool is_set(const struct env_var *vars, size_t count, const char *name)
     return false;
 }
 
+/* A proxy, and a balancer of `load`, repeat calls that the journal has from their clients. */
+static bool is_checked(const struct app_process *process)
+{
+    const struct journal *journal = process->timeline->journal;
+    const struct scenario *s = journal->s;
+    const size_t index = (size_t)(process->view - journal->instances);
+    if (s->runbook || members_are_pods(&journal->options.apps.member) ||
+        !journal_can(journal, HAS_VIRTUAL_TIME)) {
+        return false;
+    }
+    return index >= s->instance_count || (s->apps[s->instances[index].app].tool == APP_NO_TOOL &&
+                                          !app_serves_load(s, s->instances[index].app));
+}
+
+/* Returns NULL if its calls are not read, or are recorded by its `observer`. */
+static struct observer *listener_of(struct app_process *process)
+{
+    if (is_decoded(process)) {
+        return app_decoder_begin(&process->decoder,
+                                 is_checked(process) ? SOURCE_APPLICATION : SOURCE_UNCHECKED);
+    }
+    process->timeline->journal->lacks_app_calls |= process->observer == NULL;
+    return NULL;
+}
+
 bool app_process_start(struct app_process *process, const char *const *args,
                        const struct who_list *endpoints, const struct env_var *vars,
                        size_t var_count)
@@ -350,23 +375,22 @@ bool app_process_start(struct app_process *process, const char *const *args,
             *PUSH(t, all) = (struct env_var){variable->name, variable->value};
         }
     }
-    struct task_start start = {
-        .external = true,
-        .root = image != NULL ? image->root : NULL,
-        .directory = image != NULL ? image->directory : NULL,
-        .args = args,
-        .vars = all.items,
-        .var_count = all.count,
-        .input = process->input,
-        .keeps_input_open = process->keeps_input_open,
-        .localhost = t->s->localhost ? first_url(t, urls) : NULL,
-        .observer = process->observer,
-        .listener = is_decoded(process) ? app_decoder_begin(&process->decoder) : NULL,
-        .printed = on_line,
-        .slowed = on_slowed,
-        .reported = on_reported,
-        .ended = on_ended,
-        .data = process};
+    struct task_start start = {.external = true,
+                               .root = image != NULL ? image->root : NULL,
+                               .directory = image != NULL ? image->directory : NULL,
+                               .args = args,
+                               .vars = all.items,
+                               .var_count = all.count,
+                               .input = process->input,
+                               .keeps_input_open = process->keeps_input_open,
+                               .localhost = t->s->localhost ? first_url(t, urls) : NULL,
+                               .observer = process->observer,
+                               .listener = listener_of(process),
+                               .printed = on_line,
+                               .slowed = on_slowed,
+                               .reported = on_reported,
+                               .ended = on_ended,
+                               .data = process};
     while (args[start.arg_count] != NULL) {
         start.arg_count++;
     }

@@ -60,6 +60,7 @@ static struct fault *add_fault(struct journal *journal, const char *label, const
     struct fault *fault = journal_add_fault(journal, label, action_rows[ACTION_CALL].key, link);
     fault->title = text_printf(journal->mem, "%s (%s)", what, link);
     fault->hits_one_call = true;
+    fault->instance_links = instance_bit(m->instance);
     fault->once = !lasts;
     fault->to_ns = lasts ? NEVER_NS : fault->from_ns;
     return fault;

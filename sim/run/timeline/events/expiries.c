@@ -57,6 +57,9 @@ static void read_calls(struct timeline *t)
     for (; x->calls_read < t->journal->calls.calls.count; x->calls_read++) {
         const struct call *call = &t->journal->calls.calls.items[x->calls_read];
         const struct call_client *client = call->route->client;
+        if (!call_is_own(call)) {
+            continue; /* see request_of_instance */
+        }
         if (call->method == METHOD_LEASE_GRANT && client->source == SOURCE_LOAD) {
             x->has_random_leases |= t->s->loads[client->group].hold == HOLD_NOTHING;
         } else if (call->method == METHOD_LEASE_GRANT) {

@@ -6,6 +6,7 @@
 #include "links.h"
 #include "network_impl.h"
 #include "steps/steps_impl.h"
+#include "timeline/instances.h"
 
 #define LIGHT_LOSS_PPM 50000
 
@@ -208,6 +209,29 @@ static bool words_tell_links(const struct action *a)
            !action_has_end(a, WHO_APP_FOLLOWER) && !action_has_end(a, WHO_APP_FOLLOWERS);
 }
 
+static uint64_t instances_on(const struct timeline *t, const struct machine *machine)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        set |= t->instances[i].machine == machine ? instance_bit(i) : 0;
+    }
+    if (t->application != NULL && t->application->task->machine == machine) {
+        set |= instance_bit(t->s->instance_count);
+    }
+    return set;
+}
+
+static uint64_t instance_links_of(const struct timeline *t, const struct link_list *links,
+                                  const struct machine_role *roles)
+{
+    uint64_t set = 0;
+    ARRAY_EACH (pair, links->pairs) {
+        set |= roles[pair->to->index].use == USE_MEMBER ? instances_on(t, pair->from) : 0;
+        set |= roles[pair->from->index].use == USE_MEMBER ? instances_on(t, pair->to) : 0;
+    }
+    return set;
+}
+
 struct network_hit network_begin(struct timeline *t, size_t index, const char *label)
 {
     const struct action *a = &t->s->steps[index].action;
@@ -229,6 +253,7 @@ struct network_hit network_begin(struct timeline *t, size_t index, const char *l
         begin_link(t, index, label, &links, roles, sides);
     }
     hit.client_links = client_links_of(t, a, &links, roles, sides[0] | sides[1]);
+    hit.instance_links = instance_links_of(t, &links, roles);
     const char *names = words_tell_links(a) ? "" : links_named(t, &links, roles);
     hit.links = *names != '\0' ? text_printf(t->journal->mem, "hits %s", names) : NULL;
     mem_free(t->mem, links.pairs.items);

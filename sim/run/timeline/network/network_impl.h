@@ -22,6 +22,7 @@ struct network_hit {
     const char *links;  /* for the row of its step; NULL: the step's own words tell them */
     uint64_t members;   /* of its ends */
     uint64_t client_links;
+    uint64_t instance_links;
     uint64_t link_ends[2];
 };
 struct network_hit network_begin(struct timeline *t, size_t index, const char *label);

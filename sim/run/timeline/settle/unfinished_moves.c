@@ -31,7 +31,9 @@ static enum announcement announcement_of(struct journal *journal, const char *ad
     enum announcement found = NOT_REQUESTED;
     ARRAY_EACH (call, journal->calls.calls) {
         Etcdserverpb__MemberUpdateRequest *update =
-            call->method == METHOD_MEMBER_UPDATE ? call_request(call, journal->mem) : NULL;
+            call->method == METHOD_MEMBER_UPDATE && call_is_own(call)
+                ? call_request(call, journal->mem)
+                : NULL;
         if (update == NULL) {
             continue;
         }

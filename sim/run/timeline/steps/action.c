@@ -307,6 +307,7 @@ static void do_network(struct timeline *t, size_t index)
     const struct network_hit hit = network_begin(t, index, step_name(t, index));
     struct fault *fault = note_fault(t, index, hit.target);
     fault->client_links = hit.client_links;
+    fault->instance_links = hit.instance_links;
     fault->link_ends[0] = hit.link_ends[0];
     fault->link_ends[1] = hit.link_ends[1];
     if (action_has_roles_as_ends(&t->s->steps[index].action)) {

@@ -184,7 +184,8 @@ static revision_t acknowledged_compaction(struct journal *journal, int64_t time_
 {
     revision_t highest = 0;
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->method == METHOD_COMPACT && call->end == CALL_END_OK && call->end_ns <= time_ns) {
+        if (call_is_checked(call) && call->method == METHOD_COMPACT && call->end == CALL_END_OK &&
+            call->end_ns <= time_ns) {
             Etcdserverpb__CompactionRequest *request = call_request(call, journal->mem);
             highest = MAX(highest, request->revision);
             pb_free(journal->mem, &request->base);

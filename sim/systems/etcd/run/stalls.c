@@ -60,7 +60,7 @@ void etcd_sample_stalls(struct cluster *cluster)
         if (call->queued_ns > now_ns - SLOW_CALL_NS) {
             break;
         }
-        slow |= call_is_slow(call) ? call_member_set(journal, call) : 0;
+        slow |= call_is_own(call) && call_is_slow(call) ? call_member_set(journal, call) : 0;
     }
     sampler->due_ns = now_ns + SLOW_CALL_NS;
     etcd_sample_stacks(cluster, slow);

@@ -14,4 +14,8 @@
 
 #include "systems/checker.h"
 
+/* model_log.c: returns the journal's calls, in which those that the model cannot check were never
+ * sent. It can make history_lacks_calls true. */
+const struct call_log *model_log_of(struct journal *journal);
+
 #endif

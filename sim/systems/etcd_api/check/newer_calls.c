@@ -51,7 +51,8 @@ void check_range_streams(const struct facts *facts)
     struct journal *journal = facts->journal;
     ARRAY_EACH (call, journal->calls.calls) {
         bool is_refused = call->end == CALL_END_ERROR && call->status == GRPC_UNIMPLEMENTED;
-        if (call->method != METHOD_RANGE_STREAM || (!is_refused && call->end != CALL_END_OK) ||
+        if (call->method != METHOD_RANGE_STREAM || !call_is_checked(call) ||
+            (!is_refused && call->end != CALL_END_OK) ||
             !rule_applies(journal, RULE_STREAM_SERVED)) {
             continue;
         }

@@ -57,12 +57,14 @@ static void collect(struct resumed *r)
 {
     const struct call_log *log = &r->journal->calls;
     for (size_t i = 0; i < log->calls.count; i++) {
-        if (log->calls.items[i].method == METHOD_PUT && log->calls.items[i].end == CALL_END_OK) {
-            add_put(r, &log->calls.items[i]);
+        const struct call *call = &log->calls.items[i];
+        if (call_is_checked(call) && call->method == METHOD_PUT && call->end == CALL_END_OK) {
+            add_put(r, call);
         }
     }
     ARRAY_EACH (message, log->messages) {
-        if (message->received && log->calls.items[message->call].method == METHOD_WATCH) {
+        const struct call *call = &log->calls.items[message->call];
+        if (message->received && call_is_checked(call) && call->method == METHOD_WATCH) {
             add_response(r, message);
         }
     }

@@ -11,10 +11,8 @@
 #define NESTED_OPS_FACTOR 16
 /* The transaction of a lock or a campaign has so many operations in a branch. It has a lease, also
  * if the request has none. */
-#define QUEUE_OPS        2
-#define LEASE_BYTES      10
-
-#define BCRYPT_BYTES_MAX 72
+#define QUEUE_OPS   2
+#define LEASE_BYTES 10
 
 /* The lists end with 0. */
 static const int model_errors[] = {ERR_ETCD_KEY_EMPTY,

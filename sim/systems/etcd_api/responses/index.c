@@ -252,6 +252,16 @@ static void set_order(struct verifier *a, uint32_t order, size_t call, int64_t t
     }
 }
 
+/* The orders of calls that were left out of the log belong to one of them, and take no time. */
+static void fill_orders(struct verifier *a, size_t unsent)
+{
+    for (uint32_t order = 1; order < a->orders; order++) {
+        if (a->call_at[order] == CALL_NONE) {
+            set_order(a, order, unsent, a->time_at[order - 1]);
+        }
+    }
+}
+
 void verifier_index(struct verifier *a)
 {
     const struct call_log *log = a->log;
@@ -259,8 +269,11 @@ void verifier_index(struct verifier *a)
     a->exchanges = mem_zalloc(a->mem, log->calls.count, sizeof(*a->exchanges));
     a->call_at = mem_zalloc(a->model.history, (size_t)a->orders + 1, sizeof(*a->call_at));
     a->time_at = mem_zalloc(a->model.history, (size_t)a->orders + 1, sizeof(*a->time_at));
+    memset(a->call_at, 0xff, a->orders * sizeof(*a->call_at)); /* CALL_NONE */
+    size_t unsent = 0;
     for (size_t i = 0; i < log->calls.count; i++) {
         const struct call *call = a->exchanges[i].call = &log->calls.items[i];
+        unsent = call->sent_order == CALL_NONE ? i : unsent;
         set_order(a, call->sent_order, i, call->sent_ns);
         set_order(a, call->end_order, i, call->end_ns);
     }
@@ -268,6 +281,7 @@ void verifier_index(struct verifier *a)
         set_order(a, m->order, m->call, m->at_ns);
     }
     set_order(a, 0, CALL_NONE, INT64_MIN);
+    fill_orders(a, unsent);
     set_order(a, a->orders, CALL_NONE, a->time_at[a->orders - 1]);
     VERIFIER_EACH (x, a) {
         if (x->call->sent_order != CALL_NONE) {

@@ -21,6 +21,9 @@ static struct lease *unprepared(struct verifier *a, int64_t id)
 static void touch(struct verifier *a, struct lease *lease, const struct lease_fact *fact)
 {
     int64_t time_ns = time_of(a, fact->span.to != CALL_NONE ? fact->span.to : fact->span.from);
+    if (fact->span.to == CALL_NONE && a->facts->arrived_by != NULL) {
+        time_ns = a->facts->arrived_by(a->facts->data, fact->by->call, time_ns);
+    }
     lease->touched_ns = time_ns > lease->touched_ns ? time_ns : lease->touched_ns;
 }
 

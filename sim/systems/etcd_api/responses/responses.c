@@ -3,7 +3,8 @@
 #include "keys.h"
 #include "leases.h"
 
-#define OTHER_CLIENTS "the application's calls are not in the history"
+#define OTHER_CLIENTS "some calls of applications are not in the history"
+#define UNKNOWN_USERS "the user or the password of an application's call is not known"
 #define OTHER_EPOCH   "it is not known which state a new cluster epoch began with"
 
 static const struct {
@@ -56,6 +57,9 @@ static void check_epoch(struct verifier *a)
         gaps_count(a);
     }
     mem_pool_free(history); /* the check by values needs no versions, revisions or times */
+    if (a->facts->unknown_users) {
+        a->verdict->skipped[RESPONSES_PERMISSIONS] = UNKNOWN_USERS;
+    }
     if (a->other_writers) {
         const char **skipped = a->verdict->skipped;
         skipped[RESPONSES_VALUES] = skipped[RESPONSES_PERMISSIONS] =

@@ -85,7 +85,7 @@ void remarks_add(struct remarks *into, const struct remarks *other, struct mem *
 
 static void write_stall(const struct stall_sum *stall, struct buf *out)
 {
-    buf_printf(out, "etcd stalled because of its known bug %s in ", stall->bug);
+    buf_printf(out, "etcd showed its known bug %s in ", stall->bug);
     campaign_plural(stall->runs, "run", out);
     buf_printf(out, " of %s, which that scenario accepts: %s", stall->scenario, stall->what);
 }

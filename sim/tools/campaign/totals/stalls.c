@@ -1,4 +1,4 @@
-/* Counts the known stalls of etcd that are only warnings, and what has become of the user's
+/* Counts the known bugs of etcd that are only warnings, and what has become of the user's
  * expectations in all runs with a known stall. */
 #include "base/each.h"
 #include "base/text.h"

@@ -99,15 +99,15 @@ static void test_an_alarm_that_another_client_meets_is_undecided(void **state)
                "(an alarm)");
 }
 
-static void test_an_alarm_that_an_application_raises_unseen_is_undecided(void **state)
+static void test_an_alarm_that_refuses_an_application_is_an_outage(void **state)
 {
     (void)state;
     write_file("fill.sh",
                "sleep 2; for i in 1 2 3 4; do seq 20000 | etcdctl put k$i; done; sleep 99");
     write_scenario("flags: {quota-backend-bytes: 200000}\napps: {fill: {}}",
                    "{at: 1s, ctl: put a 1}, {at: 20s, ctl: alarm disarm}", AT_MOST_2S);
-    assert_int_equal(quorate("run t.yaml --app 'fill=sh fill.sh'"), UNDECIDED);
-    assert_says("got 19.0s from 1.0");
+    assert_int_equal(quorate("run t.yaml --app 'fill=sh fill.sh'"), UNMET);
+    assert_says("the database was out of space for 18.0s");
 }
 
 #define UNKNOWN    "(during a fault)"
@@ -205,7 +205,7 @@ int main(void)
         cmocka_unit_test(test_the_run_waits_for_an_outage_that_outlasts_the_timeline),
         cmocka_unit_test(test_a_full_disk_is_undecided_unless_a_write_succeeds),
         cmocka_unit_test(test_an_alarm_that_another_client_meets_is_undecided),
-        cmocka_unit_test(test_an_alarm_that_an_application_raises_unseen_is_undecided),
+        cmocka_unit_test(test_an_alarm_that_refuses_an_application_is_an_outage),
         cmocka_unit_test(test_any_fault_of_the_quorum_is_undecided_without_requests),
         cmocka_unit_test(test_a_served_request_counts_until_the_faults_change),
         cmocka_unit_test(test_a_group_depends_on_its_own_endpoints),

@@ -23,9 +23,11 @@ static void advance(void)
 
 static const struct call *succeed(struct journal *journal)
 {
+    static const struct call_client client;
+    static const struct call_route route = {.client = &client};
     advance();
     struct call *call = PUSH(journal, journal->calls.calls);
-    *call = (struct call){.end = CALL_END_OK, .end_ns = engine.now_ns};
+    *call = (struct call){.route = &route, .end = CALL_END_OK, .end_ns = engine.now_ns};
     return call;
 }
 

@@ -45,10 +45,10 @@ static void test_each_excuse_has_a_rule_and_each_note_an_excuse(void **state)
     /* These come from preconditions, from what was not done or read, from accepted failures, from
      * the real machine, and from the simulated machines of scripts. */
     bool printed[CAVEAT_COUNT] = {
-        [CAVEAT_NOT_CHECKED] = true,  [CAVEAT_NOT_DONE] = true,    [CAVEAT_NO_MEMBER] = true,
-        [CAVEAT_INSTANT_HEAL] = true, [CAVEAT_ACCEPTED] = true,    [CAVEAT_UNREAD] = true,
-        [CAVEAT_STARVED] = true,      [CAVEAT_SWITCH_LOSS] = true, [CAVEAT_STAND_IN] = true,
-        [CAVEAT_UNTESTED] = true};
+        [CAVEAT_NOT_CHECKED] = true,  [CAVEAT_NOT_DONE] = true,       [CAVEAT_NO_MEMBER] = true,
+        [CAVEAT_INSTANT_HEAL] = true, [CAVEAT_ACCEPTED] = true,       [CAVEAT_UNREAD] = true,
+        [CAVEAT_STARVED] = true,      [CAVEAT_SWITCH_LOSS] = true,    [CAVEAT_STAND_IN] = true,
+        [CAVEAT_UNTESTED] = true,     [CAVEAT_UNCHECKED_CALLS] = true};
     (void)state;
     for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
         bool listed = false;

@@ -88,6 +88,14 @@ struct raised_alarm {
 
 struct following;
 
+/* A fault that has hit instances of applications, or their links to members. */
+struct app_fault {
+    uint64_t instances; /* see instance_bit */
+    int64_t from_ns;
+    int64_t end_ns;
+    int64_t quiet_ns; /* by then, TCP has retransmitted what the fault has held up */
+};
+
 struct facts {
     struct journal *journal;
     struct limits limits;
@@ -99,7 +107,9 @@ struct facts {
     /* Valid after facts_finish. */
     uint64_t sent_bytes; /* in the requests of all clients */
     ARRAY(struct raised_alarm) alarms;
-    struct periods corrupt; /* the alarm CORRUPT can have been in force; no lease ends then */
+    ARRAY(struct app_fault) app_faults;
+    ARRAY(size_t) change_calls; /* the indexes of the calls that change the membership */
+    struct periods corrupt;     /* the alarm CORRUPT can have been in force; no lease ends then */
     struct following *following;
 };
 

@@ -46,6 +46,14 @@ int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns
 /* True if some command runs on a host of its own, which may have faults. */
 bool facts_commands_have_hosts(const struct facts *facts);
 
+/* app_faults.c: returns when, from this time on, a fault of its application can first delay the
+ * call or a message of its stream; INT64_MAX: never. */
+int64_t facts_app_undisturbed_until(const struct facts *facts, const struct call *call,
+                                    int64_t time_ns);
+/* Returns until when faults of its application can have held up a request of the call that was sent
+ * at this time; that time itself if there were none. */
+int64_t facts_app_arrived_by(const struct facts *facts, const struct call *call, int64_t sent_ns);
+
 /* What the oracle was told and has answered at one moment. Sets have bit i for member i. */
 struct moment {
     bool known;    /* false before the first answer; then all is 0 */

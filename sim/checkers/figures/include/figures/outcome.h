@@ -94,7 +94,9 @@ struct run_outcome {
     int64_t missed_events;
     int64_t wait_ns; /* the longest time for which one group of clients was not served */
     char waiting_group[64];
-    bool has_unseen_clients; /* applications or a console, whose writes are not known */
+    bool has_other_clients;  /* applications, which count in no metric of requests */
+    bool has_unseen_clients; /* such as a console, whose writes are not known */
+    int64_t lost_app_writes; /* those of `lost_writes` that applications had made */
     bool lacks_roles;        /* the run does not show who leads */
     bool losses_are_least;   /* more may be lost or missed than was counted */
     int64_t leaderless_ns;   /* the longest time without a leader */

@@ -179,7 +179,8 @@ test_a_removed_member_has_to_exit_even_if_it_is_stopping_or_has_applied_that(voi
 /* n1 is told to stop at 10 s. A call to this endpoint ends at this time. */
 static void begin_stop(const char *endpoint, int64_t call_end_ms)
 {
-    static struct call_route route;
+    static const struct call_client client;
+    static struct call_route route = {.client = &client};
     begin();
     route.endpoint = endpoint;
     *PUSH(journal, journal->calls.calls) = (struct call){

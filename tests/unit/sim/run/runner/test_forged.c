@@ -26,7 +26,7 @@ static void test_no_write_passes_without_a_quorum(void **state)
     play_changed(DOWN("n3"), 8 * SEC_NS, acknowledge, "");
 }
 
-/* Gives the last put a revision that only an application can explain. */
+/* Gives the last put a revision that only an application with unread calls can explain. */
 static void add_revisions(struct engine_event *event)
 {
     static const char *const application[] = {"true", NULL};
@@ -36,6 +36,7 @@ static void add_revisions(struct engine_event *event)
     response->header->revision = 40000000;
     replace_answer(journal, call, response);
     journal->options.apps.beside = application;
+    journal->lacks_app_calls = true;
 }
 
 static void test_a_run_whose_answers_cannot_be_ordered_is_undecided(void **state)

@@ -1,0 +1,220 @@
+"""The model checks the responses that applications get: checked_calls.py QUORATE [TEST]."""
+import gzip
+import json
+import sqlite3
+import unittest
+
+import runs
+from support.case import UNMET, UNSAFE
+
+CORRECT = "all responses to applications were right"
+PUT_WITH_GZIP = gzip.compress(b"\x0a\x01a\x12\x01v", mtime=0)
+# $1, $2 and $3 are the members' URLs.
+MEMBERS = 'set -- $(echo "$ETCDCTL_ENDPOINTS" | tr , " "); unset ETCDCTL_ENDPOINTS\n'
+
+# The second member's read index is late, so that it reaches the deposed leader n1 during its next read.
+STALE_READ = ("at: 500ms, link: n1 -> n2, hang: true, for: 900ms",
+              "at: 750ms, link: n2 -> n1, delay: 3800ms, for: 5s",
+              "at: 1600ms, pause: n1, for: 2850ms",
+              "at: 1600ms, link: n1 <-> n3, hang: true, for: 5s",
+              "at: 1600ms, link: n1 -> n2, hang: true, for: 5s")
+READER = MEMBERS + """etcdctl --endpoints $1 put a old
+(sleep 0.5; etcdctl --endpoints $2 get a >/dev/null 2>&1) &
+(sleep 3.7; etcdctl --endpoints $3 put a new) &
+sleep 4.4
+got=$(etcdctl --endpoints $1 get a --print-value-only)
+wait
+"""
+
+
+class Case(runs.Case):
+    def play(self, script, *steps, keys="members: 3\nuntil: 5s", on="sim:etcd", options=(), code=0):
+        """Runs the script as the command after `--`, and returns the output in one line."""
+        self.write("t.sh", script)
+        file = self.write_scenario(keys, *steps)
+        return " ".join(self.quorate("run", file, "--on", on, *options, "--", "bash", "t.sh", code=code).split())
+
+
+class Blame(Case):
+    def read(self, ending="", more="", **how):
+        return self.play(READER + ending, *STALE_READ, keys=f"members: 3\nleader: n1\nuntil: 10s\n{more}", **how)
+
+    def test_a_stale_read_fails_the_run_although_the_application_passes(self):
+        said = self.read(code=UNSAFE)
+        self.assertIn("rule linearizability/stale-read:", said)
+        self.assertRegex(said, r'app to n1: Range \{key: "a"\}.*"old".*<- wrong')
+        self.assertNotIn(CORRECT, said)
+
+    def test_a_scenario_that_tests_the_program_accepts_a_known_bug_that_it_survives(self):
+        said = self.read(more="known-stalls: warn")
+        self.assertIn("accepted stale-read, by `known-stalls: warn`", said)
+        self.assertNotIn(CORRECT, said)
+
+    def test_a_known_bug_leads_if_the_program_fails_after_it(self):
+        said = self.read("[ $got = new ]", "known-stalls: warn", code=UNSAFE)
+        self.assertRegex(said, "FAIL linearizability: stale-read .* FAIL after a wrong response of the cluster, ")
+        self.assertIn("cause: of the first failure: stale-read", said)
+
+    def test_an_accepted_wrong_response_is_still_the_cause(self):
+        said = self.read("[ $got = new ]", options=("--known", "stale-read"), code=UNMET)
+        self.assertRegex(said, r"n1 had broken linearizability/stale-read by [\d.]+s, in a Range of app")
+        self.assertIn("advice: Upgrade to etcd", said)
+
+    def test_a_later_wrong_response_is_not_the_cause(self):
+        self.write("w.sh", f"echo leading; {READER}sleep 99")
+        file = self.scenario("w: {leads: leading}", *STALE_READ, members=3,
+                             more="leader: n1\nuntil: 10s\nexpect: [{during: 0s..1s, most-leaders: 0}]")
+        said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=bash w.sh", code=UNSAFE)
+        self.assertRegex(said, r"FAIL +t\.yaml:\d+: most-leaders")
+
+    def test_a_wrong_response_to_another_client_is_not_the_cause(self):
+        steps = ("at: 0s, ctl: put a old", "at: 500ms, ctl: get a --endpoints=10.0.0.2:2379", *STALE_READ,
+                 "at: 4400ms, ctl: get a --endpoints=10.0.0.1:2379")
+        said = self.play(MEMBERS + "sleep 3.7; etcdctl --endpoints $3 put a new; sleep 3; exit 3", *steps,
+                         keys="members: 3\nleader: n1\nuntil: 10s", code=UNSAFE)
+        self.assertRegex(said, "FAIL linearizability: stale-read .* FAIL the application exited")
+
+    def test_a_program_that_fails_by_itself_is_told_that_the_responses_were_correct(self):
+        self.assertIn(CORRECT, self.play("etcdctl put a 1; exit 3", code=UNMET))
+
+    def test_a_lease_that_etcd_ends_early_is_not_the_fault_of_its_holder(self):
+        script = MEMBERS + """id=$(etcdctl --endpoints $2 lease grant 4 | cut -d' ' -f2)
+            etcdctl --endpoints $2 put /workers/1 up --lease $id
+            (sleep 1.1; etcdctl --endpoints $1 put /progress 1 2>/dev/null) &
+            for i in $(seq 21); do
+                sleep 0.5
+                etcdctl --endpoints $2 lease keep-alive --once $id 2>&1 | grep 'not found' && exit 1
+            done; true"""
+        has_bug = "etcd Version: 3.4." in self.execute(["etcd", "--version"])
+        said = self.play(script, "at: 1s, disk: {member: n1, stall: true}, for: 8s",
+                         keys="members: 3\nleader: n1\nuntil: 20s", code=UNSAFE if has_bug else 0)
+        self.assertRegex(said, "lease: early .* FAIL after a wrong response .* renewed-lease-ends" if has_bug else CORRECT)
+
+
+class Services(Case):
+    SCRIPT = r"""set -e
+        json() { curl -sf ${ETCDCTL_KEY:+--cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY} \
+                     ${ETCDCTL_ENDPOINTS%%,*}/v3/$1 -d "$2"; }
+        timeout 2 etcdctl watch --prefix '' --prev-kv >/dev/null &
+        id=$(etcdctl lease grant 2 | cut -d' ' -f2)
+        etcdctl put a 1 --lease $id
+        printf 'value("a") = "1"\n\nput b 2\n\n\n' | etcdctl txn
+        etcdctl lock l true
+        timeout 1 etcdctl elect e me || true
+        json kv/put '{"key": "Yw==", "value": "Mw=="}'
+        json kv/put '{"key": ' || true
+        sleep 3
+        json kv/range '{"key": "AA==", "range_end": "AA=="}'"""
+
+    def test_the_calls_of_all_services_are_checked(self):
+        for on, options in ("sim", ()), ("sim:etcd", ()), ("sim:etcd", ("--tls",)):
+            with self.subTest(on=on, options=options):
+                said = self.play(self.SCRIPT, keys="members: 3\nuntil: 9s", on=on, options=("--verbose", *options))
+                self.assertIn(CORRECT, said)
+                self.assertIn("checked by revisions and again with values only", said)
+
+    def test_faults_at_calls_leave_outcomes_open(self):
+        script = "for i in $(seq 9); do etcdctl --command-timeout 1s put a $i; etcdctl get a; sleep 0.5; done; true"
+        for fault in "lose-request", "lose-response":
+            with self.subTest(fault):
+                said = self.play(script, f"at: 1s, {fault}: {{method: Put}}", keys="members: 3\nuntil: 20s")
+                self.assertIn(CORRECT, said)
+
+    def test_a_program_that_stops_reading_its_watch_is_not_owed_events(self):
+        script = """etcdctl watch a >/dev/null & sleep 0.5; kill -STOP $!
+            for i in $(seq 8); do etcdctl put a $i; sleep 1; done; kill -CONT $!; sleep 1; kill $!"""
+        self.assertIn(CORRECT, self.play(script, keys="members: 1\nuntil: 20s"))
+
+    def test_a_renewal_that_a_fault_holds_up_may_extend_its_lease(self):
+        script = r"""call() { curl -so /dev/null 10.0.0.2:2379/v3/$1 -d "$2"; }
+            call lease/grant '{"TTL": 6, "ID": 5}'
+            exec 3<>/dev/tcp/10.0.0.1/2379; sleep 1.2
+            printf 'POST /v3/lease/keepalive HTTP/1.1\r\nHost: n1\r\nContent-Length: 8\r\n\r\n{"ID":5}' >&3
+            sleep 0.1; exec 3>&-; sleep 5.5
+            for i in $(seq 10); do call lease/timetolive '{"ID": 5}'; sleep 0.5; done; sleep 99"""
+        self.write("w.sh", script)
+        for fault in "delay: 4s, for: 4500ms", "hang: true, for: 4s":
+            file = self.scenario("w: {recovery-check: false}", f"at: 1s, link: w -> n1, {fault}", members=3, more="until: 16s")
+            self.assertIn(CORRECT, " ".join(self.quorate("run", file, "--app", "w=bash w.sh").split()))
+
+    def test_a_server_may_refuse_a_compression(self):
+        self.write("put", b"\x01" + len(PUT_WITH_GZIP).to_bytes(4) + PUT_WITH_GZIP)
+        script = """etcdctl put a 1
+            curl -sD- --http2-prior-knowledge -H 'content-type: application/grpc' -H 'grpc-encoding: gzip' \\
+                --data-binary @put 10.0.0.1:2379/etcdserverpb.KV/Put | grep 'Decompressor is not installed'"""
+        self.assertIn(CORRECT, self.play(script, on="sim"))
+
+    def test_an_unread_connection_is_not_counted_as_checked(self):
+        said = self.play(r"etcdctl put a 1; printf '\1\2\n\n' >/dev/tcp/10.0.0.1/2379")
+        self.assertIn("some of your own clients' calls are not checked", said)
+
+    def test_calls_are_numbered_in_the_order_in_which_they_were_sent(self):
+        self.play("etcdctl put a 1; sleep 2; etcdctl put a 3", "at: 1s, ctl: put a 2", options=("--db", "r.db"))
+        with sqlite3.connect("r.db") as db:
+            puts = db.execute("SELECT client FROM call WHERE request LIKE '%\"a\"%' AND method = 'Put' ORDER BY rowid")
+            self.assertEqual([client == "app" for client, in puts], [True, False, True])
+
+
+class SharedKeys(Case):
+    def test_an_application_may_write_the_keys_of_the_scenario(self):
+        script = """for i in $(seq 12); do
+                for key in $(etcdctl get --prefix '' --keys-only --limit 3); do etcdctl put $key mine; done
+                sleep 0.2; etcdctl del --prefix ''; sleep 0.1
+            done >/dev/null"""
+        keys = "members: 3\nprobe: {put: 50ms, get: 50ms}\nload: [{clients: 2}]\nuntil: 9s"
+        for on in "sim", "sim:etcd":
+            self.assertIn(CORRECT, self.play(script, keys=keys, on=on))
+
+    def test_its_lost_writes_are_counted(self):
+        self.write("w.sh", "sleep 2; for i in 1 2 3; do etcdctl put k$i v; done; sleep 99")
+        steps = ("at: 1s, crash: n3", "at: 3s, crash: [n1, n2]",
+                 "at: 4s, start: {member: n3, flags: {force-new-cluster: true}}, expect: {lost: 3}")
+        for more in "", "outcome: applications":
+            file = self.scenario("w: {recovery-check: false}", *steps, members=3, more=f"leader: n1\nuntil: 8s\n{more}")
+            said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=bash w.sh")
+            self.assertRegex(said, r"impact: +3 acknowledged writes")
+
+
+class Credentials(Case):
+    SETUP = ("ctl: user add root:secret", "ctl: user grant-role root root", "ctl: auth enable")
+    SCRIPT = """sleep 2; export ETCDCTL_USER=root:secret
+        etcdctl role add r; etcdctl role grant-permission r readwrite a
+        etcdctl user add bob:$(echo xq | sed s/x/x7Zk4/); etcdctl user grant-role bob r
+        export ETCDCTL_USER=bob:$(echo xq | sed s/x/x7Zk4/)
+        etcdctl put a 1 && ! etcdctl put b 1 && ! ETCDCTL_USER=bob:wrong etcdctl put a 2"""
+
+    def test_permissions_are_checked_without_showing_passwords_or_tokens(self):
+        said = self.play(self.SCRIPT, *self.SETUP, keys="members: 1\nuntil: 9s", options=("--verbose", "--db", "r.db"))
+        self.assertIn(CORRECT, said)
+        self.assertNotIn("permissions was inconclusive", said)
+        listed = self.stdout("replay", "--db", "r.db", "--calls", "--json", "--", "bash", "t.sh")
+        logins = [call for call in json.loads(listed)["calls"] if call["client"] == "app" and call["method"] == "Authenticate"]
+        self.assertEqual({call["response"]["token"].split(".")[0] for call in logins if "response" in call}, {"***"})
+        self.assertNotIn(b"x7Zk4q", (self.dir / "r.db").read_bytes() + listed.encode())
+
+    def test_a_token_from_elsewhere_leaves_permissions_unchecked(self):
+        script = """sleep 2; curl -s ${ETCDCTL_ENDPOINTS}/v3/kv/range -H 'Authorization: a.1' -d '{"key": "YQ=="}'
+            etcdctl --user root:secret put a 1"""
+        said = self.play(script, *self.SETUP, keys="members: 1\nuntil: 9s", options=("--verbose",))
+        self.assertIn("the user or the password of an application's call is not known", said)
+        self.assertNotIn(CORRECT, said)
+
+
+class LargeValues(Case):
+    def test_they_are_compared_with_those_of_other_clients(self):
+        script = """set -e; sleep 2; seq 9000 | etcdctl put a
+            etcdctl get '' --prefix --sort-by VALUE >/dev/null
+            ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl snapshot save /tmp/db; sleep 2"""
+        said = self.play(script, f"at: 1s, ctl: put own {'0123456789' * 500}", "at: 4s, ctl: get a, expect: {contains: '8999'}")
+        self.assertIn(CORRECT, said)
+
+    def test_an_order_that_their_hashes_cannot_tell_is_not_checked(self):
+        script = """for i in $(seq 8); do { seq 2000; echo $i; } | etcdctl put k$i; done
+            etcdctl get k --prefix --sort-by VALUE >/dev/null"""
+        said = self.play(script)
+        self.assertIn("a call was not checked: it orders values", said)
+        self.assertNotIn(CORRECT, said)
+
+
+if __name__ == "__main__":
+    unittest.main()

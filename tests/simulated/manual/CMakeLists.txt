@@ -1,13 +1,16 @@
 # Each page with commands or scenarios is a test. Those that run etcd or compare many runs take seconds, and only the job
-# `slow` installs pytest and Go.
+# `slow` installs pytest and Go. Those that build etcd's Go client or run kube-apiserver are left to `extended`.
 file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*/*.md)
 foreach(page ${CMAKE_SOURCE_DIR}/README.md ${pages})
     file(STRINGS ${page} blocks REGEX "^```(console|yaml)")
     file(STRINGS ${page} native REGEX "^\\$ .*(sim:etcd|sim:store|--app| -- |self-check|quorate test)")
     file(STRINGS ${page} costly REGEX "^\\$ .*(sim:etcd|sim:store|--on etcd|python|pytest|go test|quorate (runbook|test|compare|shrink|bugs|checkup|self-check))")
     file(STRINGS ${page} campaigns REGEX "^\\$ .*quorate campaign")
+    file(STRINGS ${page} extended REGEX "^\\$ .*examples/(clientv3|kube-apiserver)/")
     set(job quick)
-    if(costly)
+    if(extended)
+        set(job extended)
+    elseif(costly)
         set(job slow)
     elseif(campaigns)
         set(job integration)

@@ -3,8 +3,8 @@
 
 A block ```yaml is written to SCENARIO.yaml, or to quorate.yaml if it has `tests`. In a block ```console each line
 `$ COMMAND` is run, and must print the lines below it, where a line `...` stands for any lines. It must exit 0, unless it
-ends in `# exit N`. `$ NAME='VALUE'` sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command
-names has to pass.
+ends in `# exit N`. `$ NAME='VALUE'` sets a variable; $OLD and $NEW are the etcd in PATH, and $KUBE_APISERVER is the one
+that `./dev` installs. A scenario that no command names has to pass.
 
 --write pastes what the commands print, and names the etcd that it used. README.md in this directory has the details."""
 
@@ -95,6 +95,7 @@ class Page:
 if __name__ == "__main__":
     examples = pathlib.Path(__file__).resolve().parents[3] / "examples"
     os.environ["PATH"] = f"{pathlib.Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
+    os.environ["KUBE_APISERVER"] = str(pathlib.Path(sys.argv[1]).resolve().parents[1] / "kubernetes/bin/kube-apiserver")
     for variable in "GITLAB_CI", "GITHUB_ACTIONS":
         os.environ.pop(variable, None)
     os.environ["OLD"] = os.environ["NEW"] = shutil.which("etcd") or "etcd"

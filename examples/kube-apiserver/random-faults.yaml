@@ -11,7 +11,7 @@ apps:
     finally: "^round [0-9]+ is complete"    # a run whose workload gets stuck fails
     sometimes: ["^first error Conflict", "^first error Expired", "^first next page of configmaps"]
     recovery-check: false    # kube-apiserver may take longer than the run to replace the watches of unused resources
-checkpoint: {at: 500ms, seeds: 8}    # eight seeds share the start of kube-apiserver
+checkpoint: {at: 2s, seeds: 8}    # eight seeds share the start of kube-apiserver, during which a failed call is fatal
 nemesis:
   crash: {mean-every: 10s, for: 10ms..3s, hits: members}
   power-off: {mean-every: 10s, for: 10ms..3s, hits: members}
@@ -19,4 +19,4 @@ nemesis:
   partition: {mean-every: 8s, for: 100ms..4s, hits: members}
   link: {mean-every: 12s, for: 100ms..3s, delay: 1ms..300ms, reset: true}
   commands: {mean-every: 15s, kinds: defragment}
-until: 15s
+until: 16s

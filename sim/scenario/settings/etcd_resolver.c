@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/text.h"
+#include "etcd_addresses.h"
 #include "scenario/documents.h"
 #include "scenario/etcd_settings.h"
 
@@ -202,28 +203,6 @@ static void check_certificate(struct etcd_file *file, const char *urls, const ch
     }
 }
 
-/* A member without data has to find its name there (NewURLsMap, ServerConfig.hasLocalMember). */
-static void check_initial_cluster(struct etcd_file *file, struct mem *mem)
-{
-    struct slice rest = slice_str(flag_value_or(&file->flags, "initial-cluster", ""));
-    const char *name = flag_value_or(&file->flags, "name", "default");
-    /* etcd replaces this default by one with the member's name. */
-    bool has_name = rest.len == 0 || slice_eq_str(rest, "default=http://localhost:2380");
-    while (rest.len > 0) {
-        struct slice url = slice_cut(&rest, ',');
-        const bool is_empty = url.len == 0;
-        has_name |= slice_eq_str(slice_cut(&url, '='), name);
-        if (!is_empty && text_find(url, "://") < 0) {
-            file->bootstrap_error = "each member in initial-cluster must have the form NAME=URL";
-            return;
-        }
-    }
-    if (!has_name) {
-        file->bootstrap_error =
-            text_printf(mem, "initial-cluster lacks the member's name, %s", name);
-    }
-}
-
 bool etcd_file_resolve(struct slice text, int version, struct mem *mem, struct etcd_file *file)
 {
     const struct etcd_setting *setting;
@@ -242,7 +221,7 @@ bool etcd_file_resolve(struct slice text, int version, struct mem *mem, struct e
     check_certificate(file, "listen-client-urls", "", mem);
     check_certificate(file, "listen-metrics-urls", "", mem);
     check_certificate(file, "listen-peer-urls", "peer-", mem);
-    check_initial_cluster(file, mem);
+    etcd_addresses_check(file, mem);
     for (size_t i = 0; (setting = etcd_setting_at(i)) != NULL; i++) {
         const char *value = etcd_setting_default(setting, version, true);
         if (strcmp(value, etcd_setting_default(setting, version, false)) != 0 &&

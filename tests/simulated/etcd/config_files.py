@@ -66,6 +66,38 @@ FILES = (
     "initial-cluster: default=http://localhost:2380",
     "name: a\ninitial-cluster: b=http://127.0.0.1:2380",
 )
+MISMATCH = "must be the URLs of"
+WRONG_ADDRESSES = (
+    ("initial-cluster: a=http://127.0.0.1:CLIENT", MISMATCH),
+    ("initial-cluster: a=http://127.0.0.2:PEER", MISMATCH),
+    ("initial-cluster: a=https://127.0.0.1:PEER", MISMATCH),
+    ("initial-cluster: a=http://localhost:PEER", MISMATCH),
+    ("initial-cluster: a=http://[::1]:PEER", MISMATCH),
+    ("initial-cluster: a=http://127.0.0.1:PEER,a=http://127.0.0.2:PEER", MISMATCH),
+    ("initial-advertise-peer-urls:", MISMATCH),
+    ("name: default\ninitial-cluster:", MISMATCH),
+    ("name: b\ninitial-cluster-state: existing", "lacks the member's name"),
+    ("initial-cluster: a=http://127.0.0.1:PEER,b=http://127.0.0.1:PEER", "duplicate URL"),
+    ("initial-cluster: a=http://127.0.0.1:PEER,b=http://127.0.0.1:PEER\ninitial-cluster-state: existing", "duplicate URL"),
+    ("listen-client-urls: http://127.0.0.1:CLIENT,http://127.0.0.1:PEER", "already in use"),
+    ("listen-metrics-urls: http://127.0.0.1:CLIENT", "already in use"),
+    ("listen-metrics-urls: http://127.0.0.1:PEER", "already in use"),
+    ("wal-dir: data", "a directory of its own"),
+    ("wal-dir: ./data/member/", "a directory of its own"),
+    ("wal-dir: data\ndata-dir: data/a", "a directory of its own"),
+)
+GOOD_ADDRESSES = (
+    "initial-cluster:",
+    "initial-cluster: a=http://127.0.0.2:PEER,a=HTTP://127.0.0.1:PEER,\n"
+    "initial-advertise-peer-urls: http://127.0.0.1:PEER, http://127.0.0.2:PEER",
+    "listen-peer-urls: http://127.0.0.2:CLIENT",
+    "listen-peer-urls: http://127.0.0.1:0\nlisten-metrics-urls: http://127.0.0.1:0",
+    "wal-dir: data/wal",
+    "wal-dir: data/a\ndata-dir: data/ab",
+    "wal-dir: data\nmax-snapshots: 0",
+    *(() if IS_3_4 else ("listen-peer-urls: http://127.0.0.1:PEER\nlisten-metrics-urls: http://127.0.0.1:PEER\n"
+                         "socket-options: {reuse-port: true}",)),
+)
 
 
 def free_urls():
@@ -105,11 +137,17 @@ class RealEtcd(Case):
             finally:
                 etcd.kill()
 
-    def compare(self, lines):
+    def write_file(self, lines):
+        """Returns the client URL. In the lines, CLIENT and PEER stand for the member's ports."""
         client, peer = free_urls()
+        lines = lines.replace("CLIENT", client.split(":")[-1]).replace("PEER", peer.split(":")[-1])
         self.write("etcd.yml", f"name: a\ndata-dir: data\nlogger: zap\ninitial-cluster: a={peer}\n"
                                f"listen-client-urls: {client}\nadvertise-client-urls: {client}\n"
                                f"listen-peer-urls: {peer}\ninitial-advertise-peer-urls: {peer}\n{lines}\n")
+        return client
+
+    def compare(self, lines):
+        client = self.write_file(lines)
         with self.real_etcd() as etcd:
             while etcd.poll() is None and status_of(f"{client}/health") != 200:
                 time.sleep(0.02)
@@ -137,6 +175,27 @@ class RealEtcd(Case):
             with self.subTest(lines):
                 self.compare(lines)
 
+    def assert_refused(self, lines, error):
+        self.write_file(lines)
+        with self.real_etcd() as etcd:
+            self.assertNotEqual(etcd.wait(timeout=60), 0)
+        self.assertIn(error, self.run_with(self.read("etcd.yml"), code=INVALID))
+
+    def test_addresses_and_directories_that_etcd_refuses_are_refused(self):
+        for lines, error in WRONG_ADDRESSES:
+            with self.subTest(lines):
+                self.assert_refused(lines, error)
+
+    def test_similar_addresses_and_directories_that_etcd_accepts_are_accepted(self):
+        for lines in GOOD_ADDRESSES:
+            with self.subTest(lines):
+                client = self.write_file(lines)
+                with self.real_etcd() as etcd:
+                    while status_of(f"{client}/health") != 200:
+                        self.assertIsNone(etcd.poll(), self.read("real.log"))
+                        time.sleep(0.02)
+                self.run_with(self.read("etcd.yml"))
+
 
 class Runs(Case):
     def test_an_application_and_its_replay_get_no_json_without_the_gateway(self):
@@ -158,6 +217,14 @@ class Runs(Case):
         for line in ("log-outputs: [/var/log/etcd/etcd.log]", "log-outputs: [systemd/journal]",
                      "listen-peer-urls: https://127.0.0.1:2380\npeer-transport-security: {cert-file: /a, key-file: /b}"):
             self.run_with(f"logger: zap\nmax-wals: 5\n{line}\n")
+
+    def test_urls_that_dns_or_the_machine_can_make_equal_are_no_refusal(self):
+        member = "name: a\ninitial-cluster: a=http://10.0.0.1:2380,b=http://b.test:2380\n"
+        for lines in ("initial-advertise-peer-urls: http://a.test:2380", "listen-peer-urls: http://0.0.0.0:2380",
+                      "initial-advertise-peer-urls: http://10.0.0.7:2380\ninitial-cluster-state: existing",
+                      "initial-advertise-peer-urls: http://10.0.0.7:2380\nname: default\ninitial-cluster:\ndiscovery-srv: a.test"):
+            self.run_with(f"{member}{lines}\n")
+        self.assertIn(MISMATCH, self.run_with(f"{member}initial-advertise-peer-urls: http://a.test:2381\n", code=INVALID))
 
     def test_what_only_the_machine_has_hides_no_error(self):
         keys = {"logger": "zap", "log-outputs": ["/var/log/etcd/etcd.log"], "listen-peer-urls": "http://10.9.9.9:2380",
@@ -275,6 +342,16 @@ class CheckupOfFiles(Case):
 
     def test_a_member_with_data_ignores_initial_cluster(self):
         self.assertIn("only with its data", self.checkup("initial-cluster: other=http://10.0.0.1:2380"))
+
+    def test_a_shared_port_is_a_finding_and_what_only_a_new_member_checks_is_a_warning(self):
+        said = self.checkup("listen-metrics-urls: http://localhost:2379", "initial-cluster: b=http://10.0.0.2:2380",
+                            "data-dir: /d\nwal-dir: /d", code=UNMET)
+        self.assertEqual(self.invalid_files(), ["cluster/a/etcd.yml"])
+        for name in "bc":
+            self.assertIn(f"cluster/{name}/etcd.yml: the member can start only with its data", said)
+
+    def test_redacted_urls_are_no_duplicates(self):
+        self.assertNotIn("duplicate", self.checkup("initial-cluster: a=http://x.x.x.x:2380,b=http://x.x.x.x:2380"))
 
     def test_without_a_version_only_an_error_of_all_versions_is_a_finding(self):
         files = [self.write("a.yml", self.QUOTED), self.write("b.yml", "max-wals: 5")]

@@ -118,6 +118,28 @@ static bool is_error_of_all_versions(const char *error, struct mem *mem)
            etcd_setting_of_key(dot + 1, etcd_version_number("3.99.0")) != NULL;
 }
 
+static const char *bootstrap_error_of(const struct config_file *file, struct slice text,
+                                      const char *version)
+{
+    struct settings settings = *file->settings;
+    settings.own_file.text = text;
+    return settings_in_version(&settings, version)->own_file.bootstrap_error;
+}
+
+/* Returns NULL if there is none, or if it needs a line with a placeholder: redacted URLs are often
+ * duplicates. */
+static const char *certain_bootstrap_error(const struct config_file *file, const char *version,
+                                           struct mem *mem)
+{
+    struct buf rest = {.mem = mem};
+    const char *error = bootstrap_error_of(file, file->settings->own_file.text, version);
+    if (error == NULL || !placeholders_remove(file->settings->own_file.text, &rest)) {
+        return error;
+    }
+    const char *remaining = bootstrap_error_of(file, buf_slice(&rest), version);
+    return remaining != NULL && strcmp(remaining, error) == 0 ? error : NULL;
+}
+
 /* `version` is that of the file's member; NULL: unknown. */
 static void try_file(struct profile *p, struct config_file *file, const char *version,
                      const struct target *binaries)
@@ -135,8 +157,7 @@ static void try_file(struct profile *p, struct config_file *file, const char *ve
     const struct target *binary = binary_of(binaries, tried);
     const enum config_trial trial =
         try_text(file, file->settings->own_file.text, tried, binary, &why);
-    const char *bootstrap_error =
-        settings_in_version(file->settings, tried)->own_file.bootstrap_error;
+    const char *bootstrap_error = certain_bootstrap_error(file, tried, p->mem);
     if (trial == CONFIG_UNTRIED) {
         profile_note(p, PROFILE_WARNING, "it is unknown whether etcd starts with %s: %s", path,
                      buf_cstr(&why));

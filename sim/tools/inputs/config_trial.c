@@ -1,10 +1,16 @@
 #include "inputs/config_trial.h"
 
+#include <stdlib.h>
+
+#include "base/macros.h"
 #include "base/text.h"
+#include "scenario/encoding.h"
 #include "scenario/etcd_resolver.h"
 #include "simulated/simulated.h"
 
-#define OWN_LOG "log-outputs: [stderr]\nenable-log-rotation: false\n"
+#define EXIT_TEXT_MAX 400
+
+#define OWN_LOG       "log-outputs: [stderr]\nenable-log-rotation: false\n"
 /* These replace all keys whose values work only on the user's machine, or with its peers. */
 #define OWN_MACHINE                                                                                \
     OWN_LOG "logger: zap\nlog-format: json\nname: a\ndata-dir: data\nwal-dir:\n"                   \
@@ -54,11 +60,29 @@ static const char *error_in_reading(const char *output, struct mem *mem)
     return between(output, "unexpected error setting up ", "\n", mem);
 }
 
-/* Likewise while it started its server. etcd calls most of these errors a failed discovery. */
+/* Likewise while it started its server. etcd calls most of these errors a failed discovery. A
+ * runtime error of Go, such as a division by zero, does not depend on the machine either. */
 static const char *error_in_starting(const char *output, struct mem *mem)
 {
     const char *error = logged_error(output, "discovery failed", mem);
-    return error != NULL ? error : logged_error(output, "failed to start etcd", mem);
+    error = error != NULL ? error : logged_error(output, "failed to start etcd", mem);
+    const char *panic = between(output, "panic: runtime error: ", "\n", mem);
+    return error != NULL || panic == NULL ? error
+                                          : text_printf(mem, "panic: runtime error: %s", panic);
+}
+
+/* `code` is an exit code, or minus the number of a signal. */
+static void describe_exit(int code, struct slice output, struct buf *why)
+{
+    const char *panic = between(text_copy_slice(why->mem, output), "panic: ", "\n", why->mem);
+    struct slice last = slice_str("");
+    for (output = text_trim(output); output.len > 0;) {
+        last = text_line(&output);
+    }
+    last = panic != NULL ? slice_str(panic) : last;
+    buf_printf(why, "in the simulator, it exits with %s %d: ", code < 0 ? "signal" : "code",
+               abs(code));
+    text_printable(why, slice_of(last.ptr, MIN(last.len, EXIT_TEXT_MAX)));
 }
 
 static enum config_trial start(const struct target *server, struct slice text,
@@ -73,9 +97,13 @@ static enum config_trial start(const struct target *server, struct slice text,
         buf_add_slice(why, slice_cut(&lines, '\n'));
         return CONFIG_UNTRIED;
     }
-    const char *error = code > 0 ? error_of(buf_cstr(&output), why->mem) : NULL;
-    if (error == NULL) {
+    if (code == ERR_TIMEOUT) {
         return CONFIG_ACCEPTED;
+    }
+    const char *error = error_of(buf_cstr(&output), why->mem);
+    if (error == NULL) {
+        describe_exit(code, buf_slice(&output), why);
+        return CONFIG_DOUBTFUL;
     }
     text_printable(why, slice_str(error));
     return CONFIG_REFUSED;
@@ -91,7 +119,9 @@ static bool is_marker(struct slice line, const char *marker)
 static struct slice overridden(struct slice text, const char *keys, struct mem *mem)
 {
     struct buf out = {.mem = mem};
+    struct buf decoded = {.mem = mem};
     bool has_begun = false;
+    text = text_decode_piece(&(struct text_stream){0}, text, &decoded);
     buf_add_str(&out, "<<:\n");
     while (text.len > 0) {
         struct slice line = text_line(&text);
@@ -106,7 +136,7 @@ static struct slice overridden(struct slice text, const char *keys, struct mem *
         buf_printf(&out, " %.*s\n", (int)line.len, (const char *)line.ptr);
     }
     buf_add_str(&out, keys);
-    return buf_slice(&out);
+    return has_begun ? buf_slice(&out) : slice_str(keys);
 }
 
 /* etcd opens its log while it reads the file, and checks most values only after that. */
@@ -149,7 +179,8 @@ enum config_trial config_try(const struct target *server, struct slice text, str
 {
     struct buf error = {.mem = why->mem};
     enum config_trial trial = try_reading(server, text, &error);
-    if (trial == CONFIG_ACCEPTED) {
+    /* With the file's own addresses and directories, etcd may well exit after it has read them. */
+    if (trial == CONFIG_ACCEPTED || trial == CONFIG_DOUBTFUL) {
         trial = try_starting(server, text, &error);
     }
     buf_add_slice(why, buf_slice(&error));

@@ -209,7 +209,7 @@ static void try_file(struct reading *r, const struct settings *settings,
     if (trial == CONFIG_REFUSED && settings->needs_start) {
         buf_printf(r->why, "%s%s: %s does not start with this file:\n%s",
                    r->refused++ > 0 ? "\n" : "", file->path, server->version, buf_cstr(&reason));
-    } else if (trial == CONFIG_UNTRIED) {
+    } else if (trial == CONFIG_UNTRIED || trial == CONFIG_DOUBTFUL) {
         buf_printf(&r->warnings, "%s: it is unknown how %s takes this file: %s\n", file->path,
                    server->version, buf_cstr(&reason));
         text_list_add(&r->unused, "the file as etcd reads it", r->why->mem);

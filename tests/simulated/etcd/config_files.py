@@ -186,6 +186,9 @@ class RealEtcd(Case):
             with self.subTest(lines):
                 self.assert_refused(lines, error)
 
+    def test_a_file_with_which_etcd_panics_is_refused(self):
+        self.assert_refused("auto-compaction-mode: periodic\nauto-compaction-retention: 1ns", "integer divide by zero")
+
     def test_similar_addresses_and_directories_that_etcd_accepts_are_accepted(self):
         for lines in GOOD_ADDRESSES:
             with self.subTest(lines):
@@ -234,6 +237,19 @@ class Runs(Case):
             for text in json.dumps(keys | wrong, indent="\t"), f"%YAML 1.1\n# a member\n---\n{lines}...\n":
                 self.assertIn(error, self.run_with(text, code=INVALID))
         self.run_with(json.dumps(keys))
+
+    def test_an_exit_that_is_no_known_error_leaves_the_run_and_the_checkup_undecided(self):
+        binary = pathlib.Path(ETCD).read_bytes().replace(b"discovery failed", b"something failed")
+        binary = binary.replace(b"failed to start etcd", b"failed to begin etcd")
+        on = "--on", "sim:etcd=./" + self.write("other/etcd", binary, 0o755)
+        text = "max-wals: 5\ncipher-suites: [NO_SUCH]\n"
+        self.assertRegex(self.run_with(text, *on, code=UNDECIDED), "exits with code 1: .*something failed")
+        self.assertIn("may not start with etcd.yml", self.quorate("checkup", "etcd.yml", "--only=state", *on, code=UNDECIDED))
+
+    def test_a_byte_order_mark_hides_no_error_and_causes_none(self):
+        for encoding in "utf-8-sig", "utf-16":
+            self.run_with("# a member\r\nmax-wals: 5\r\n".encode(encoding))
+            self.assertIn("auth options", self.run_with("# a member\nmax-wals: 5\nauth-token: odd\n".encode(encoding), code=INVALID))
 
     def test_real_processes_and_the_checkup_ask_the_binary_too(self):
         text = 'snapshot-count: "500"\n'

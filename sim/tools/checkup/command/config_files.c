@@ -163,6 +163,10 @@ static void try_file(struct profile *p, struct config_file *file, const char *ve
                      buf_cstr(&why));
     } else if (trial == CONFIG_ACCEPTED) {
         file->verdict = CONFIG_FILE_VALID;
+    } else if (trial == CONFIG_DOUBTFUL) {
+        file->verdict = CONFIG_FILE_DOUBTFUL;
+        profile_note(p, PROFILE_WARNING, "it is unknown whether %s starts with %s: %s", tried, path,
+                     buf_cstr(&why));
     } else if (may_be_due_to_placeholder(file, tried, binary, &why)) {
         file->verdict = CONFIG_FILE_DOUBTFUL;
         profile_note(p, PROFILE_WARNING,

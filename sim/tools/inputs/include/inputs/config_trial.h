@@ -8,7 +8,8 @@
 enum config_trial {
     CONFIG_ACCEPTED,
     CONFIG_REFUSED,
-    CONFIG_UNTRIED /* the simulator cannot run the binary */
+    CONFIG_DOUBTFUL, /* etcd exits, but the cause may be the simulated machine */
+    CONFIG_UNTRIED   /* the simulator cannot run the binary */
 };
 
 /* Appends the reason unless the file is accepted. */

@@ -74,11 +74,26 @@ struct search {
     size_t bytes; /* of all files that were taken */
 };
 
-/* Each tool has its own options and defaults for these files, so only their content tells. */
+/* Returns the ASCII characters of UTF-16 or UTF-32, whatever its byte order. It stops early if they
+ * are no XML, because many binary files begin with a NUL. */
+static struct slice narrowed(struct slice bytes, struct buf *out)
+{
+    for (size_t i = 0; i < bytes.len && (out->len == 0 || out->ptr[0] == '<'); i++) {
+        if (bytes.ptr[i] > ' ' && bytes.ptr[i] < 0x80) {
+            buf_add_u8(out, bytes.ptr[i]);
+        }
+    }
+    return buf_slice(out);
+}
+
+/* Each tool has its own options and defaults for these files, so only their content tells. One in
+ * an encoding that is not read counts too, so that the user learns of it. */
 static bool may_be_junit(struct slice bytes, struct mem *mem)
 {
     struct buf scratch = {.mem = mem};
-    const struct slice start = text_decode_piece(&(struct text_stream){0}, bytes, &scratch);
+    const struct slice start = junit_has_other_encoding(bytes, mem)
+                                   ? narrowed(bytes, &scratch)
+                                   : text_decode_piece(&(struct text_stream){0}, bytes, &scratch);
     const bool may_be =
         slice_starts_with(text_trim(start), "<") && text_find(start, "<testsuite") >= 0;
     buf_fini(&scratch);
@@ -124,29 +139,56 @@ static int take_piece(void *data, const char *name, uint64_t offset, struct slic
     return 0;
 }
 
-/* A file that cannot be read may have cases that ran. */
-static bool are_all_cases_skipped(const struct run *run)
+struct tally {
+    size_t skipped;
+    bool may_have_run; /* a case has run, or a file that may have one is malformed or too large */
+    const char *other_encoding; /* the path of such a file; NULL: there is none */
+};
+
+static struct tally tally_cases(const struct run *run)
 {
     struct mem_pool *pool = mem_pool_new(POOL_BYTES_MAX, -1);
     struct junit_cases cases = {.mem = mem_pool_mem(pool)};
     struct buf why = {.mem = cases.mem};
-    bool are_skipped = true;
+    struct tally tally = {0};
     ARRAY_EACH (file, run->command.junit) {
-        are_skipped = are_skipped && !file->is_too_large &&
-                      junit_read(buf_slice(&file->text), &cases, &why) == 0;
+        if (junit_has_other_encoding(buf_slice(&file->text), cases.mem)) {
+            tally.other_encoding = file->path;
+        } else {
+            tally.may_have_run = tally.may_have_run || file->is_too_large ||
+                                 junit_read(buf_slice(&file->text), &cases, &why) != 0;
+        }
     }
     ARRAY_EACH (c, cases.list) {
-        are_skipped &= c->outcome == CASE_SKIPPED;
+        if (c->outcome == CASE_SKIPPED) {
+            tally.skipped++;
+        } else {
+            tally.may_have_run = true;
+        }
     }
-    are_skipped &= cases.list.count > 0;
     mem_pool_free(pool);
-    return are_skipped;
+    return tally;
 }
 
 static void check_cases(struct run *run)
 {
-    if (run->command.junit.count > 0 && !journal_was_disrupted(run->journal) &&
-        are_all_cases_skipped(run)) {
+    if (run->command.junit.count == 0 || journal_was_disrupted(run->journal)) {
+        return;
+    }
+    const struct tally tally = tally_cases(run);
+    if (tally.may_have_run) {
+        return;
+    }
+    if (tally.other_encoding != NULL) {
+        struct buf text = {.mem = run->mem};
+        struct slice path = slice_str(tally.other_encoding);
+        buf_add_str(&text, "it is unknown whether the command has run a test case, because ");
+        text_printable(&text, text_line(&path));
+        buf_add_str(&text, " cannot be read: " JUNIT_OTHER_ENCODING);
+        rule_broken(run->journal, RULE_EXPECT_TESTED,
+                    (struct breach){.text = buf_cstr(&text),
+                                    .advice = "let the command write that file as UTF-8"});
+    } else if (tally.skipped > 0) {
         rule_broken(run->journal, RULE_EXPECT_TESTED,
                     (struct breach){.text = "the command has skipped all of its test cases",
                                     .advice =

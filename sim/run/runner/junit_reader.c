@@ -307,8 +307,23 @@ static bool parse(struct reading *r, struct slice file)
            XML_ParseBuffer(r->parser, (int)repair(xml, is_utf8, copy), XML_TRUE) == XML_STATUS_OK;
 }
 
+/* The first character of XML is in ASCII, so UTF-32 and unmarked UTF-16 have a NUL in it. */
+bool junit_has_other_encoding(struct slice xml, struct mem *mem)
+{
+    struct buf scratch = {.mem = mem};
+    const struct slice start =
+        text_decode_piece(&(struct text_stream){0}, slice_of(xml.ptr, MIN(xml.len, 4)), &scratch);
+    const bool has_nul = slice_find(slice_of(start.ptr, MIN(start.len, 2)), 0) >= 0;
+    buf_fini(&scratch);
+    return has_nul;
+}
+
 int junit_read(struct slice xml, struct junit_cases *cases, struct buf *why)
 {
+    if (junit_has_other_encoding(xml, cases->mem)) {
+        buf_add_str(why, JUNIT_OTHER_ENCODING "; write the file as UTF-8");
+        return ERR_FORMAT;
+    }
     const size_t before = cases->list.count;
     struct reading r = {.parser = XML_ParserCreate(NULL),
                         .cases = cases,

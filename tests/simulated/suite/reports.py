@@ -164,6 +164,23 @@ class OwnCases(Case):
         self.command("cp skipped a.xml; cp passed b.xml")
         self.suite()
 
+    def test_a_file_in_an_encoding_that_is_not_read_is_named_and_does_not_count_as_tested(self):
+        skipped = MAVEN.format("A", "<skipped/>").lstrip("\ufeff")
+        unread = "it is not in UTF-8, or in UTF-16 with a byte order mark"
+        self.command("cp wide a.xml")
+        for start, encoding in (("", "utf-16-le"), ("\n", "utf-16-be"), ("", "utf-32-le"), ("", "utf-32-be"),
+                                ("\ufeff", "utf-32-le"), ("\ufeff", "utf-32-be")):
+            with self.subTest(start=start, encoding=encoding):
+                (self.dir / "wide").write_bytes((start + skipped).encode(encoding))
+                self.assertIn(f"a.xml cannot be read: {unread}", " ".join(self.quorate("test", code=UNDECIDED).split()))
+        self.write("passed", MAVEN.format("B", ""))
+        self.command("cp wide a.xml; cp passed b.xml")
+        self.assertIn(f"a.xml are left out: {unread}", str(self.suite()["shop"]["campaign"]["test_cases"]["warnings"]))
+        self.command("cp wide a.xml")
+        for other in "<html></html>", "a log about <testsuite>":
+            (self.dir / "wide").write_bytes(other.encode("utf-32"))
+            self.assertNotIn("a.xml", self.quorate("test"))
+
     def test_the_exit_code_and_known_decide_and_not_the_cases(self):
         self.write("bad", MAVEN.format("A", '<failure message="odd"/>'))
         self.command("cp bad out.xml")

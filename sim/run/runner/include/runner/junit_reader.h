@@ -7,7 +7,8 @@
 #include "base/err.h"
 #include "base/slice.h"
 
-#define JUNIT_CASES_MAX 50000
+#define JUNIT_CASES_MAX      50000
+#define JUNIT_OTHER_ENCODING "it is not in UTF-8, or in UTF-16 with a byte order mark"
 
 /* In ascending order of importance. */
 enum case_outcome {
@@ -32,6 +33,9 @@ struct junit_cases {
     struct mem *mem; /* a pool; nothing in it is freed */
 };
 
+/* True if the file begins like text in UTF-32 or in UTF-16 without a byte order mark, which
+ * junit_read refuses. */
+bool junit_has_other_encoding(struct slice xml, struct mem *mem);
 /* Appends the cases of a file; none if its root is neither testsuites nor testsuite. Returns
  * ERR_FORMAT, with the reason in `why` and without any of its cases, if it is malformed or exceeds
  * a limit. */

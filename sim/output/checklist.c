@@ -428,6 +428,16 @@ static enum app_responses app_responses_of(const struct journal *journal)
     return is_decided ? APP_RESPONSES_CORRECT : APP_RESPONSES_UNDECIDED;
 }
 
+/* True if one may have got responses from another, as from a proxy. */
+static bool have_applications_talked(const struct journal *journal)
+{
+    bool have_talked = false;
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        have_talked |= journal->instances[i].reached_instance;
+    }
+    return have_talked;
+}
+
 static void add_guarantees(struct listing *l, const struct run_outcome *outcome)
 {
     const struct rule_tally *tally = &l->journal->tally;
@@ -455,7 +465,8 @@ static void add_guarantees(struct listing *l, const struct run_outcome *outcome)
         buf_printf(&text, "; %syour own clients' calls are not checked",
                    responses != NO_APP_RESPONSES ? "some of " : "");
     } else if (responses == APP_RESPONSES_CORRECT) {
-        buf_add_str(&text, "; all responses to applications were right");
+        buf_printf(&text, "; all responses %sto applications were right",
+                   have_applications_talked(l->journal) ? "of members " : "");
     } else if (outcome->lost_writes == 0 && !has_accepted) {
         buf_add_str(&text, "; no acknowledged write was lost");
     }

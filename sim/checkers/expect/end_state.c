@@ -146,6 +146,15 @@ static void check_loss(struct journal *journal, const struct compare *c,
     const struct figure_expect limit = {.compare = *c, .step = 1};
     if (figure_against(&figure, &limit) != LIMIT_UNDECIDED) {
         check_growing(journal, RULE_EXPECT_END, c, "lost", figure.bounds.lower);
+    } else if (journal->settle.done && journal->settle.healed != 0 && journal->epochs.count > 1 &&
+               history_lacks_calls(journal)) {
+        const char *text = "lost at the end cannot be checked: it is not known which writes were "
+                           "acknowledged to the clients whose calls are not checked";
+        rule_broken(journal, RULE_EXPECT_BOUNDS,
+                    (struct breach){.at = c->at,
+                                    .text = text,
+                                    .advice = "expect `lost` in the `start` step of the new "
+                                              "cluster, which counts revisions"});
     } else if (!timeline_is_cut(journal) && journal_goes_on(journal)) {
         const char *text = "lost at the end cannot be checked: the lost writes are only known if "
                            "the cluster recovers after the timeline, and its keys are read";

@@ -1,5 +1,6 @@
 /* What cluster epochs share with each other, and what they have lost. */
 #include "journal/backups.h"
+#include "journal/responder.h"
 
 #include "base/macros.h"
 #include "base/text.h"
@@ -49,8 +50,14 @@ size_t epoch_rival(const struct journal *journal, size_t epoch)
             call->end_ns <= journal->epochs.items[epoch].time_ns) {
             continue;
         }
-        size_t by = epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
-                                     call->sent_ns);
+        /* The response of a proxy names the member behind it. */
+        const size_t member = call_went_to_proxy(journal, call)
+                                  ? call_responder(journal, call)
+                                  : journal_find_endpoint(journal, call->route->endpoint);
+        if (member == SIZE_MAX) {
+            continue;
+        }
+        size_t by = epoch_of_machine(journal, member, call->sent_ns);
         bool is_news = by == epoch
                            ? !answered
                            : by < epoch && rival == SIZE_MAX && !epoch_is_trial(journal, by);

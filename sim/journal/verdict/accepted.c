@@ -19,16 +19,24 @@ bool rule_is_expectation(const struct rule *rule)
            rule == rule_at(RULE_EPOCH_LOST);
 }
 
-bool failure_is_of_application_call(const struct journal *journal, const struct failure *f)
+/* Returns when the failed call was sent if it is an application's, or else the call that it
+ * contradicts; INT64_MAX: neither is. */
+static int64_t application_call_ns(const struct journal *journal, const struct failure *f)
 {
     const uint32_t numbers[] = {f->calls.failed, f->calls.earlier};
     for (size_t i = 0; i < COUNT(numbers) && f->verdict >= VERDICT_STALLED; i++) {
-        if (numbers[i] != 0 &&
-            call_is_of_application(&journal->calls.calls.items[numbers[i] - 1])) {
-            return true;
+        const struct call *call =
+            numbers[i] != 0 ? &journal->calls.calls.items[numbers[i] - 1] : NULL;
+        if (call != NULL && call_is_of_application(call)) {
+            return call->sent_ns;
         }
     }
-    return false;
+    return INT64_MAX;
+}
+
+bool failure_is_of_application_call(const struct journal *journal, const struct failure *f)
+{
+    return application_call_ns(journal, f) != INT64_MAX;
 }
 
 static bool is_listed_as_known(const struct journal *journal, const struct failure *f)
@@ -37,10 +45,10 @@ static bool is_listed_as_known(const struct journal *journal, const struct failu
     return known_has(journal->options.known, journal->given, &listed);
 }
 
-static bool has_unmet_expectation(const struct journal *journal)
+static bool has_unmet_expectation_since(const struct journal *journal, int64_t time_ns)
 {
     ARRAY_EACH (f, journal->failures) {
-        if (f->verdict == VERDICT_UNMET && rule_is_expectation(f->row) &&
+        if (f->verdict == VERDICT_UNMET && rule_is_expectation(f->row) && f->time_ns >= time_ns &&
             !is_listed_as_known(journal, f)) {
             return true;
         }
@@ -58,8 +66,9 @@ static enum acceptance acceptance_of(const struct journal *journal, const struct
     if (!journal->given->warns_of_known_stalls || journal->halted || f->match.bug == NULL) {
         return NOT_ACCEPTED;
     }
+    const int64_t sent_ns = application_call_ns(journal, f);
     const bool has_survived =
-        failure_is_of_application_call(journal, f) && !has_unmet_expectation(journal);
+        sent_ns != INT64_MAX && !has_unmet_expectation_since(journal, sent_ns);
     return failure_is_known_stall(f) || has_survived ? ACCEPTED_AS_WARNING : NOT_ACCEPTED;
 }
 

@@ -5,7 +5,7 @@ import sqlite3
 import unittest
 
 import runs
-from support.case import UNMET, UNSAFE
+from support.case import UNDECIDED, UNMET, UNSAFE
 
 CORRECT = "all responses to applications were right"
 PUT_WITH_GZIP = gzip.compress(b"\x0a\x01a\x12\x01v", mtime=0)
@@ -66,6 +66,12 @@ class Blame(Case):
                              more="leader: n1\nuntil: 10s\nexpect: [{during: 0s..1s, most-leaders: 0}]")
         said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=bash w.sh", code=UNSAFE)
         self.assertRegex(said, r"FAIL +t\.yaml:\d+: most-leaders")
+
+    def test_a_known_bug_that_follows_the_failure_of_the_program_does_not_lead(self):
+        self.write("w.sh", f"(sleep 4.2; echo bad) & {READER}sleep 99")
+        file = self.scenario("w: {never: bad}", *STALE_READ, members=3, more="leader: n1\nuntil: 10s\nknown-stalls: warn")
+        said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=bash w.sh", code=UNMET)
+        self.assertRegex(said, r"(?s)FAIL +w\.1 printed .*accepted +stale-read")
 
     def test_a_wrong_response_to_another_client_is_not_the_cause(self):
         steps = ("at: 0s, ctl: put a old", "at: 500ms, ctl: get a --endpoints=10.0.0.2:2379", *STALE_READ,
@@ -148,6 +154,12 @@ class Services(Case):
         said = self.play(r"etcdctl put a 1; printf '\1\2\n\n' >/dev/tcp/10.0.0.1/2379")
         self.assertIn("some of your own clients' calls are not checked", said)
 
+    def test_what_one_application_tells_another_is_not_called_right(self):
+        self.write("w.sh", "etcdctl put a 1; curl -s $QUORATE_HOSTS_OTHER:8000; sleep 99")
+        file = self.scenario("w: {}, other: {}", more="until: 2s")
+        said = self.quorate("run", file, "--app", "w=bash w.sh", "--app", "other=etcdctl get a; sleep 99")
+        self.assertIn("all responses of members to applications were right", " ".join(said.split()))
+
     def test_calls_are_numbered_in_the_order_in_which_they_were_sent(self):
         self.play("etcdctl put a 1; sleep 2; etcdctl put a 3", "at: 1s, ctl: put a 2", options=("--db", "r.db"))
         with sqlite3.connect("r.db") as db:
@@ -173,6 +185,18 @@ class SharedKeys(Case):
             file = self.scenario("w: {recovery-check: false}", *steps, members=3, more=f"leader: n1\nuntil: 8s\n{more}")
             said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=bash w.sh")
             self.assertRegex(said, r"impact: +3 acknowledged writes")
+
+    def test_behind_a_gateway_a_restore_is_no_split_brain_and_its_loss_is_unknown(self):
+        steps = ("at: 2s, ctl: snapshot save b.db, host: vault, via: n1", "at: 6s, crash: all",
+                 'host: vault, ctl: "snapshot restore b.db --name n1 --data-dir d --initial-cluster n1=${n1.peer} '
+                 '--initial-advertise-peer-urls ${n1.peer}"',
+                 "start: {member: n1, dir: vault, data: d}, expect: {lost: 1}")
+        file = self.scenario("proxy: {tool: gateway}, w: {endpoints: proxy}", *steps,
+                             more="until: 12s\nexpect: [{at: end, lost: 0}]")
+        said = self.quorate("run", file, "--on", "sim:etcd", "--app", "w=sleep 3; etcdctl put a 1; sleep 6; etcdctl get a; sleep 99",
+                            "--verbose", code=UNDECIDED)
+        self.assertIn("it is not known which writes were acknowledged", " ".join(said.split()))
+        self.assertNotRegex(said, "split brain|two clusters")
 
 
 class Credentials(Case):

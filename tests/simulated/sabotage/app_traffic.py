@@ -5,7 +5,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from support.case import STALLED, BaseCase
+from support.case import STALLED, UNSAFE, BaseCase
 
 BREAK_ETCD = pathlib.Path(sys.argv.pop(1)).resolve()
 
@@ -34,6 +34,15 @@ class WatchThatIsBehind(BaseCase):
         for fault in "reset: true", "hang: true, for: 2s":
             with self.subTest(fault):
                 self.check("etcdctl put a 1; sleep 4; etcdctl watch a --rev 1", f"at: 1s, link: w <-> n1, {fault}")
+
+
+class LostDeletion(BaseCase):
+    def test_the_response_before_the_exit_is_found_beside_a_later_violation(self):
+        self.execute([BREAK_ETCD, shutil.which("etcd"), "skip", "mvcc.(*storeTxnWrite).delete", "broken"])
+        file = self.write_scenario("members: 1\napps: {w: {}}\nuntil: 4s")
+        said = self.quorate("run", file, "--on", "sim:etcd=./broken", "--app",
+                            "w=etcdctl put a 1; etcdctl del a; etcdctl get a | grep a && exit 3; sleep 99", code=UNSAFE)
+        self.assertRegex(said, r"FAIL +after a wrong response of the cluster, w\.1 exited")
 
 
 if __name__ == "__main__":

@@ -225,6 +225,12 @@ static const struct call_log *log_before(const struct call_log *whole, int64_t t
     return log;
 }
 
+const struct call_log *responses_log_before(const struct call_log *whole, int64_t time_ns,
+                                            struct mem *mem)
+{
+    return log_before(whole, time_ns, CALL_NONE, mem);
+}
+
 const struct call_log *responses_without_response(const struct call_log *whole, uint32_t index,
                                                   struct mem *mem)
 {
@@ -256,7 +262,7 @@ static struct trial *explain(const struct trial *t, size_t number, bool affected
     if (split != NULL && (split->match.bug != NULL) == affected && follows_from_split(f->rule)) {
         struct responses_facts facts = t->facts;
         facts.split = NULL;
-        struct trial *next = try(log_before(t->log, split->from_ns, CALL_NONE, mem), facts, mem);
+        struct trial *next = try(responses_log_before(t->log, split->from_ns, mem), facts, mem);
         if (!has_failure(&next->verdict, f)) {
             f->match = split->match;
             return next;

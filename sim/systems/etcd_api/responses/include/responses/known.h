@@ -48,6 +48,9 @@ bool responses_find_again(const struct responses_verdict *verdict, struct respon
 void responses_explain(const struct call_log *log, const struct responses_facts *facts,
                        struct mem *mem, struct responses_findings *out);
 
+/* Returns a copy of the log as it was just before this time. */
+const struct call_log *responses_log_before(const struct call_log *whole, int64_t time_ns,
+                                            struct mem *mem);
 /* Returns a copy of the log in which the call with this index has got no response. */
 const struct call_log *responses_without_response(const struct call_log *whole, uint32_t index,
                                                   struct mem *mem);

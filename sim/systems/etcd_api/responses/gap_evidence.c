@@ -39,6 +39,7 @@ static void add(struct collector *c, const Mvccpb__KeyValue *kv, int64_t revisio
     }
     clue->by = c->by;
     clue->open = open;
+    clue->updates = kv->create_revision != 0 && kv->create_revision < revision;
     clue->value_hash = hash64(kv->value.data, kv->value.len, 0);
     clue->lease = open & OPEN_LEASE ? 0 : kv->lease;
 }

@@ -12,6 +12,7 @@ struct clue {
     int64_t lease;
     unsigned open; /* fields that no answer shows */
     bool deletion;
+    bool updates;                /* a put of a key that existed */
     const struct clue *opposite; /* the put or deletion of the same key and revision, or NULL */
     struct clue *next;           /* of the same revision */
 };

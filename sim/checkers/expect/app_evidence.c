@@ -223,19 +223,23 @@ static void check_service(struct journal *journal, struct subject s, struct posi
     size_t chances[APP_CONNECT] = {0}; /* by method */
     const struct app_request *most = NULL;
     bool is_served = false;
+    bool has_logged_in = false;
     bool had_chance = false;
     for (const struct instance_view *v = s.views; v < s.views + s.count; v++) {
-        is_served |= v->requests.got_page;
+        is_served |= v->requests.got_more_than_version;
         had_chance |= v->requests.was_refused_page;
         ARRAY_EACH (request, v->requests.list) {
             /* A login only prepares other requests. */
-            is_served |= request->result == APP_SERVED && request->method != METHOD_AUTHENTICATE;
+            bool is_login = request->method == METHOD_AUTHENTICATE;
+            has_logged_in |= request->result == APP_SERVED && is_login;
+            is_served |= request->result == APP_SERVED && !is_login;
             if (is_served || request->method == APP_CONNECT ||
                 !could_have_served(journal, request)) {
                 continue;
             }
             had_chance = true;
-            if (app_request_uses_data(request) &&
+            /* Some clients do not begin their work until they have listed the members. */
+            if ((app_request_uses_data(request) || request->method == METHOD_MEMBER_LIST) &&
                 ++chances[request->method] > (most != NULL ? chances[most->method] : 0)) {
                 most = request;
             }
@@ -246,9 +250,10 @@ static void check_service(struct journal *journal, struct subject s, struct posi
     } else if (most != NULL && chances[most->method] >= REQUEST_CHANCES) {
         fail_unserved(journal, app_request_name(most), at,
                       text_printf(journal->mem,
-                                  "no request of %s succeeded, although the cluster could have "
+                                  "no request of %s succeeded%s, although the cluster could have "
                                   "served %zu calls of %s",
-                                  s.name, chances[most->method], app_request_name(most)),
+                                  s.name, has_logged_in ? " except for logins" : "",
+                                  chances[most->method], app_request_name(most)),
                       most->error);
         return;
     }

@@ -53,7 +53,7 @@ void check_suite(struct journal *journal, const struct instance_view *suite)
                 localhost_hint(journal)));
         return;
     }
-    bool is_served = requests->got_page;
+    bool is_served = requests->got_more_than_version;
     const struct app_request *refused = NULL;
     ARRAY_EACH (request, requests->list) {
         bool has_failed = request->result == APP_FAILED || request->is_denied;

@@ -554,6 +554,7 @@ static void on_call(struct observer *observer, const struct client_event *event)
     } else if (event->kind == CLIENT_NOTE) {
         d->view->requests.has_unread_connection |= event->bytes.len == 0;
         d->view->requests.got_page = true;
+        d->view->requests.got_more_than_version |= !slice_eq(event->bytes, slice_str("/version"));
         d->view->requests.page_ns = journal_now(d->journal);
     } else if (event->kind == CLIENT_QUEUED) {
         begin_call(d, event, logged);

@@ -224,6 +224,22 @@ class Credentials(Case):
         self.assertNotIn(CORRECT, said)
 
 
+class Unserved(Case):
+    def serve(self, request):
+        self.write("t.sh", f"sleep 1; while sleep 0.5; do {request}; done")
+        file = self.write_scenario("members: 1\nuntil: 9s\napps: {a: {}}", *Credentials.SETUP)
+        return " ".join(self.quorate("run", file, "--on", "sim", "--app", "a=bash t.sh", code=UNDECIDED).split())
+
+    def test_the_version_does_not_count_as_service(self):
+        said = self.serve("curl -s $ETCDCTL_ENDPOINTS/version; curl -s $ETCDCTL_ENDPOINTS/v3/cluster/member/list -d {} "
+                          "-H 'Authorization: a.1'")
+        self.assertRegex(said, r"no request of a succeeded, although .* calls of MemberList")
+
+    def test_logins_do_not_count_as_service(self):
+        said = self.serve("etcdctl --user root:secret get a --rev 99")
+        self.assertIn("no request of a succeeded except for logins", said)
+
+
 class LargeValues(Case):
     def test_they_are_compared_with_those_of_other_clients(self):
         script = """set -e; sleep 2; seq 9000 | etcdctl put a

@@ -409,8 +409,10 @@ static enum app_responses app_responses_of(const struct journal *journal)
 {
     bool has_any = false;
     ARRAY_EACH (call, journal->calls.calls) {
+        /* A lost connection has the status UNAVAILABLE, and is no response. */
+        bool is_rejected = call->end == CALL_END_ERROR && call->status != GRPC_UNAVAILABLE;
         has_any |= call_is_of_application(call) &&
-                   (call->end == CALL_END_OK ||
+                   (call->end == CALL_END_OK || is_rejected ||
                     call_first_response_ns(&journal->calls, call) != INT64_MAX);
     }
     /* The model stops at some wrong responses, whichever client has got them. */

@@ -167,6 +167,11 @@ class Services(Case):
             self.assertEqual([client == "app" for client, in puts], [True, False, True])
 
 
+class Rejections(Case):
+    def test_a_rejection_is_a_checked_response(self):
+        self.assertIn(CORRECT, self.play("etcdctl get a --rev 99", keys="members: 1\nuntil: 5s", on="sim", code=UNMET))
+
+
 class SharedKeys(Case):
     def test_an_application_may_write_the_keys_of_the_scenario(self):
         script = """for i in $(seq 12); do

@@ -10,12 +10,20 @@ struct collector {
     struct map *by_revision;
     struct map by_change;
     const struct exchange *by;
+    uint32_t response; /* counts the responses */
+};
+
+enum sighting {
+    STORED,
+    PUT_EVENT,
+    DELETE_EVENT
 };
 
 static void add(struct collector *c, const Mvccpb__KeyValue *kv, int64_t revision, unsigned open,
-                bool deletion)
+                enum sighting sighting)
 {
     struct verifier *a = c->verifier;
+    bool deletion = sighting == DELETE_EVENT;
     if (revision < 2 || revision > a->newest || writer_of(a, revision) != NULL) {
         return;
     }
@@ -34,21 +42,29 @@ static void add(struct collector *c, const Mvccpb__KeyValue *kv, int64_t revisio
             clue->opposite = opposite;
             opposite->opposite = clue;
         }
-    } else if (clue->open <= open) {
+    }
+    /* The events of one response are in the order of the transaction's steps. */
+    clue->survives |=
+        sighting == STORED || (clue->opposite != NULL && clue->opposite->response == c->response);
+    clue->response = c->response;
+    if (clue->by != NULL && clue->open <= open) {
         return;
     }
     clue->by = c->by;
     clue->open = open;
-    clue->updates = kv->create_revision != 0 && kv->create_revision < revision;
     clue->value_hash = hash64(kv->value.data, kv->value.len, 0);
     clue->lease = open & OPEN_LEASE ? 0 : kv->lease;
 }
 
-static void add_kv(struct collector *c, const Mvccpb__KeyValue *kv, unsigned open)
+static void add_kv(struct collector *c, const Mvccpb__KeyValue *kv, unsigned open,
+                   enum sighting sighting)
 {
-    if (kv != NULL) {
-        add(c, kv, kv->mod_revision, open, false);
-        add(c, kv, kv->create_revision, OPEN_VALUE | OPEN_LEASE, false);
+    if (kv == NULL) {
+        return;
+    }
+    add(c, kv, kv->mod_revision, open, sighting);
+    if (kv->create_revision != kv->mod_revision) {
+        add(c, kv, kv->create_revision, OPEN_VALUE | OPEN_LEASE, STORED);
     }
 }
 
@@ -59,11 +75,11 @@ static void add_events(struct collector *c, const Etcdserverpb__WatchResponse *r
         if (event->type == MVCCPB__EVENT__EVENT_TYPE__DELETE && event->kv != NULL) {
             /* An answered deletion of a range may have hit a key that only this event names. */
             (void)model_key(&c->verifier->model, pb_slice(event->kv->key));
-            add(c, event->kv, event->kv->mod_revision, 0, true);
+            add(c, event->kv, event->kv->mod_revision, 0, DELETE_EVENT);
         } else {
-            add_kv(c, event->kv, 0);
+            add_kv(c, event->kv, 0, PUT_EVENT);
         }
-        add_kv(c, event->prev_kv, 0);
+        add_kv(c, event->prev_kv, 0, STORED);
     }
 }
 
@@ -71,13 +87,14 @@ static void add_response(struct collector *c, const void *response)
 {
     enum call_method method = c->by->call->method;
     const V3electionpb__CampaignResponse *campaign = response;
+    c->response++;
     if (method == METHOD_WATCH) {
         add_events(c, response);
     } else if (method == METHOD_LEADER || method == METHOD_OBSERVE) {
-        add_kv(c, ((const V3electionpb__LeaderResponse *)response)->kv, 0);
+        add_kv(c, ((const V3electionpb__LeaderResponse *)response)->kv, 0, PUT_EVENT);
     } else if (method == METHOD_CAMPAIGN && campaign->leader != NULL) {
         add(c, &(Mvccpb__KeyValue){.key = campaign->leader->key}, campaign->leader->rev,
-            OPEN_VALUE | OPEN_LEASE, false);
+            OPEN_VALUE | OPEN_LEASE, STORED);
     }
 }
 
@@ -105,7 +122,7 @@ void clues_collect(struct verifier *a, struct map *clues)
             view.open |=
                 verifier_omits_leases(a, x, u.steps.items[i], u.results.items[i]) ? OPEN_LEASE : 0;
             for (size_t k = 0; k < view.kv_count; k++) {
-                add_kv(&c, view.kvs[k], view.open);
+                add_kv(&c, view.kvs[k], view.open, STORED);
             }
         }
     }

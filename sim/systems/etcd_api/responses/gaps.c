@@ -276,17 +276,11 @@ static bool place_removals(struct verifier *a)
     return placed;
 }
 
-/* True if the transaction that made a put may have deleted the key afterwards or, where responses
- * show a deletion as well, if it did. Of a call that the log lacks, the deletion was the later step
- * if the put found the key in place, or if there was nothing to delete before. */
-static bool is_undone(struct verifier *a, const struct clue *put)
+/* True if the transaction that made a put may have deleted the key afterwards. The log may lack
+ * that transaction, and then only the responses can rule this out. */
+static bool may_be_undone(struct verifier *a, const struct clue *put)
 {
-    int64_t before = a->model.revision;
-    if (!a->other_writers) {
-        return match_of(a, put).undone;
-    }
-    return put->opposite == NULL || put->updates ||
-           (version_at(put->key, before) == NULL && key_doubt(a, put->key, before) == 0);
+    return a->other_writers ? !put->survives : match_of(a, put).undone;
 }
 
 void gaps_fill(struct verifier *a, const struct clue *clues)
@@ -311,7 +305,7 @@ void gaps_fill(struct verifier *a, const struct clue *clues)
         complete = match.plain && clues->next == NULL;
     }
     for (const struct clue *clue = clues; clue != NULL; clue = clue->next) {
-        if (clue->deletion && (clue->opposite == NULL || !is_undone(a, clue->opposite))) {
+        if (clue->deletion && (clue->opposite == NULL || !may_be_undone(a, clue->opposite))) {
             key_deleted(a, clue->by, clue->key);
         }
     }
@@ -322,10 +316,10 @@ void gaps_fill(struct verifier *a, const struct clue *clues)
             v->base.lease = clue->lease;
             v->open = (uint8_t)(OPEN_ORIGIN | OPEN_VALUE | clue->open);
             model_attach(&a->model, clue->key, clue->lease);
-            bool undone = is_undone(a, clue);
+            bool undone = may_be_undone(a, clue);
             if (undone && clue->opposite != NULL) {
                 (void)model_change(&a->model, clue->key);
-            } else if (undone || a->other_writers) {
+            } else if (undone) {
                 v->open |= OPEN_KEPT;
             }
         }

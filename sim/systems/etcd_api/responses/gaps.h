@@ -12,7 +12,8 @@ struct clue {
     int64_t lease;
     unsigned open; /* fields that no answer shows */
     bool deletion;
-    bool updates;                /* a put of a key that existed */
+    bool survives;               /* a response shows that the put was the key's last change */
+    uint32_t response;           /* the number of the last response that has shown the change */
     const struct clue *opposite; /* the put or deletion of the same key and revision, or NULL */
     struct clue *next;           /* of the same revision */
 };

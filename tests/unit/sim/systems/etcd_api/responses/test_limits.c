@@ -218,27 +218,26 @@ LIMIT(an_unread_transaction_may_delete_its_own_put, "linearizability: lost-write
     ok(METHOD_RANGE, A, 3, "");
 }
 
-/* Only a put that creates the key anew can have been the later step. */
-LIMIT(an_unread_transaction_that_updates_and_deletes_a_key_leaves_it_deleted,
-      "linearizability: stale-read")
-{
 #define DELETE_EVENT "{'type':'DELETE','kv':{" A ",'mod_revision':3}}"
+
+LIMIT(the_events_of_an_unread_transaction_show_whether_its_put_is_left,
+      "linearizability: lost-write")
+{
     facts.other_clients = true;
-    ok(METHOD_PUT, A, 2, "");
-    ok(METHOD_WATCH, "'create_request':{" A "}", 2, "'created':true");
+    ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':3}", 2, "'created':true");
     answer(METHOD_WATCH, 3,
-           wrong ? "'events':[{'kv':" KV(A, 2, 3, 2) "}," DELETE_EVENT "]"
-                 : "'events':[" DELETE_EVENT "," PUT_EVENT "]");
-    ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 2, 3, 2)) : ONLY(KV(A, 3, 3, 1)));
+           wrong ? "'events':[" DELETE_EVENT "," PUT_EVENT "]"
+                 : "'events':[" PUT_EVENT "," DELETE_EVENT "]");
+    ok(METHOD_RANGE, A, 3, "");
 }
 
-LIMIT(an_unread_transaction_may_put_and_delete_a_new_key, "linearizability: stale-read")
+LIMIT(an_unread_transaction_may_delete_a_key_and_create_it_again, "linearizability: wrong-value")
 {
     facts.other_clients = true;
-    ok(METHOD_PUT, B, 2, "");
-    ok(METHOD_WATCH, "'create_request':{" A "}", 2, "'created':true");
-    answer(METHOD_WATCH, 3, "'events':[" PUT_EVENT "," DELETE_EVENT "]");
-    ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 3, 3, 1)) : "");
+    ok(METHOD_PUT, A, 2, "");
+    ok(METHOD_WATCH, "'create_request':{" A ",'filters':['NOPUT']}", 2, "'created':true");
+    answer(METHOD_WATCH, 3, "'events':[" DELETE_EVENT "]");
+    ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 2, 3, 2)) : ONLY(KV(A, 3, 3, 1)));
 }
 
 SHOWN(a_lease_deletes_all_its_keys, "lease: keys", BROKEN(RULE_LEASE_KEYS))
@@ -423,9 +422,8 @@ int main(void)
         cmocka_unit_test(test_an_unanswered_transaction_may_delete_only_the_puts_that_it_names),
         cmocka_unit_test(test_a_put_is_gone_once_its_transaction_was_seen_to_delete_it),
         cmocka_unit_test(test_an_unread_transaction_may_delete_its_own_put),
-        cmocka_unit_test(
-            test_an_unread_transaction_that_updates_and_deletes_a_key_leaves_it_deleted),
-        cmocka_unit_test(test_an_unread_transaction_may_put_and_delete_a_new_key),
+        cmocka_unit_test(test_the_events_of_an_unread_transaction_show_whether_its_put_is_left),
+        cmocka_unit_test(test_an_unread_transaction_may_delete_a_key_and_create_it_again),
         cmocka_unit_test(test_a_lease_deletes_all_its_keys),
         cmocka_unit_test(test_a_lease_must_expire_under_a_stable_leader),
         cmocka_unit_test(test_a_revoked_lease_is_not_renewed),

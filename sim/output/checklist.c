@@ -430,7 +430,7 @@ static enum app_responses app_responses_of(const struct journal *journal)
     return is_decided ? APP_RESPONSES_CORRECT : APP_RESPONSES_UNDECIDED;
 }
 
-/* True if one may have got responses from another, as from a proxy. */
+/* True if one application may have got responses from another, as from a proxy. */
 static bool have_applications_talked(const struct journal *journal)
 {
     bool have_talked = false;

@@ -223,15 +223,16 @@ static void check_service(struct journal *journal, struct subject s, struct posi
     size_t chances[APP_CONNECT] = {0}; /* by method */
     const struct app_request *most = NULL;
     bool is_served = false;
-    bool has_logged_in = false;
+    const char *except = "";
     bool had_chance = false;
     for (const struct instance_view *v = s.views; v < s.views + s.count; v++) {
         is_served |= v->requests.got_more_than_version;
+        except = v->requests.got_page ? EXCEPT_PREPARATIONS : except;
         had_chance |= v->requests.was_refused_page;
         ARRAY_EACH (request, v->requests.list) {
             /* A login only prepares other requests. */
             bool is_login = request->method == METHOD_AUTHENTICATE;
-            has_logged_in |= request->result == APP_SERVED && is_login;
+            except = request->result == APP_SERVED && is_login ? EXCEPT_PREPARATIONS : except;
             is_served |= request->result == APP_SERVED && !is_login;
             if (is_served || request->method == APP_CONNECT ||
                 !could_have_served(journal, request)) {
@@ -252,8 +253,7 @@ static void check_service(struct journal *journal, struct subject s, struct posi
                       text_printf(journal->mem,
                                   "no request of %s succeeded%s, although the cluster could have "
                                   "served %zu calls of %s",
-                                  s.name, has_logged_in ? " except for logins" : "",
-                                  chances[most->method], app_request_name(most)),
+                                  s.name, except, chances[most->method], app_request_name(most)),
                       most->error);
         return;
     }

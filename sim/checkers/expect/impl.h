@@ -60,6 +60,8 @@ struct downtime_result uptime_against_demand(struct journal *journal, enum servi
 /* evidence.c */
 /* Leaves it to the campaign to require that some run has seen `what`. */
 void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances);
+/* Follows "no request succeeded" if only requests that prepare others did. */
+#define EXCEPT_PREPARATIONS " apart from authentication or /version"
 /* Makes the run undecided, because no request of this kind has succeeded. */
 void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
                    const char *error);

@@ -54,19 +54,24 @@ void check_suite(struct journal *journal, const struct instance_view *suite)
         return;
     }
     bool is_served = requests->got_more_than_version;
+    bool got_any = requests->got_page;
     const struct app_request *refused = NULL;
     ARRAY_EACH (request, requests->list) {
         bool has_failed = request->result == APP_FAILED || request->is_denied;
         is_served |= app_request_got_service(request) && request->method != METHOD_AUTHENTICATE;
+        got_any |= app_request_got_service(request);
         refused = has_failed && !is_explained_by_fault(journal, request) ? request : refused;
     }
     if (is_served || (refused == NULL && !requests->was_refused_page) ||
         attempts_may_fail(journal, SIZE_MAX) || rule_has_failed(journal, RULE_KIND_SERVED)) {
         return;
     }
-    fail_unserved(journal, refused != NULL ? app_request_name(refused) : "page",
-                  (struct position){0},
-                  "no request of the application succeeded, although the cluster worked; has it "
-                  "skipped its tests?",
-                  refused != NULL ? refused->error : "an HTTP status of 4xx");
+    fail_unserved(
+        journal, refused != NULL ? app_request_name(refused) : "page", (struct position){0},
+        text_printf(
+            journal->mem,
+            "no request of the application succeeded%s, although the cluster worked; has it "
+            "skipped its tests?",
+            got_any ? EXCEPT_PREPARATIONS : ""),
+        refused != NULL ? refused->error : "an HTTP status of 4xx");
 }

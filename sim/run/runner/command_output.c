@@ -142,7 +142,7 @@ static int take_piece(void *data, const char *name, uint64_t offset, struct slic
 struct tally {
     size_t skipped;
     bool may_have_run; /* a case has run, or a file that may have one is malformed or too large */
-    const char *other_encoding; /* the path of such a file; NULL: there is none */
+    const char *other_encoding; /* the path of a file in an unsupported encoding, or NULL */
 };
 
 static struct tally tally_cases(const struct run *run)

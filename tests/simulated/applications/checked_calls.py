@@ -238,11 +238,11 @@ class Unserved(Case):
     def test_the_version_does_not_count_as_service(self):
         said = self.serve("curl -s $ETCDCTL_ENDPOINTS/version; curl -s $ETCDCTL_ENDPOINTS/v3/cluster/member/list -d {} "
                           "-H 'Authorization: a.1'")
-        self.assertRegex(said, r"no request of a succeeded, although .* calls of MemberList")
+        self.assertRegex(said, r"no request of a succeeded apart from authentication or /version, although .* calls of MemberList")
 
-    def test_logins_do_not_count_as_service(self):
+    def test_authentication_does_not_count_as_service(self):
         said = self.serve("etcdctl --user root:secret get a --rev 99")
-        self.assertIn("no request of a succeeded except for logins", said)
+        self.assertIn("no request of a succeeded apart from authentication", said)
 
 
 class LargeValues(Case):

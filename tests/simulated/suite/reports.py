@@ -166,7 +166,7 @@ class OwnCases(Case):
 
     def test_a_file_in_an_encoding_that_is_not_read_is_named_and_does_not_count_as_tested(self):
         skipped = MAVEN.format("A", "<skipped/>").lstrip("\ufeff")
-        unread = "it is not in UTF-8, or in UTF-16 with a byte order mark"
+        unread = "it is neither in UTF-8 nor in UTF-16 with a byte order mark"
         self.command("cp wide a.xml")
         for start, encoding in (("", "utf-16-le"), ("\n", "utf-16-be"), ("", "utf-32-le"), ("", "utf-32-be"),
                                 ("\ufeff", "utf-32-le"), ("\ufeff", "utf-32-be")):

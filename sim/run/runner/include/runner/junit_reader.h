@@ -8,7 +8,7 @@
 #include "base/slice.h"
 
 #define JUNIT_CASES_MAX      50000
-#define JUNIT_OTHER_ENCODING "it is not in UTF-8, or in UTF-16 with a byte order mark"
+#define JUNIT_OTHER_ENCODING "it is neither in UTF-8 nor in UTF-16 with a byte order mark"
 
 /* In ascending order of importance. */
 enum case_outcome {

@@ -103,14 +103,14 @@ class Campaign(BaseCase):
                 self.assertRegex(in_pipe(*words, *more), r"\nexit 0 \(.*; only [1-5] of 6 scenarios ran\) on .+\n$")
             self.assertNotIn("scenarios ran", in_pipe(*words[:-1], "--seeds=1..99", "--time=9s"))
 
-    def test_the_calls_of_an_application_are_summed_and_explain_its_caveats(self):
+    def test_the_calls_of_an_application_are_summed_and_leave_no_check_inconclusive(self):
         pathlib.Path("own.yaml").write_text("version: 2\nscenario: own\nmembers: 1\napps: {w: {}}\nuntil: 2s\n")
         ctl = shlex.quote(os.path.join(os.path.dirname(QUORATE), "quoratectl"))
         words = "campaign", "own.yaml", "--seeds=1..2", "--app", f"w={ctl} put a 1; {ctl} get a; sleep 9"
         whole = in_pipe(*words)
         for said in whole, on_terminal(*words):
             self.assertRegex(said, r"calls +of applications, in 2 runs: 4 served, 0 failed\n")
-        self.assertIn("permissions was inconclusive; that is normal, because an application's", " ".join(whole.split()))
+        self.assertNotIn("inconclusive", whole)
 
     def test_an_exit_that_is_no_failure_comes_with_the_reason(self):
         pathlib.Path("own.yaml").write_text("version: 2\nscenario: own\nmembers: 3\nprobe: {put: 200ms}\nuntil: 3s\n"

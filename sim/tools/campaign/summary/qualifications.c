@@ -68,30 +68,11 @@ static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *o
     buf_fini(&text);
 }
 
-static bool every_run_has_application(const struct campaign *c)
-{
-    bool all = true;
-    ARRAY_EACH (part, c->parts) {
-        all = all && (part->runs == 0 || part->s->app_count > scenario_tool_count(part->s));
-    }
-    return all || c->options.apps.beside != NULL;
-}
-
 static void tell_caveat(const struct campaign *c, enum caveat_kind kind, struct buf *out)
 {
-    const bool needs_all_calls =
-        kind == CAVEAT_VALUES || kind == CAVEAT_PERMISSIONS || kind == CAVEAT_LEASE_TIMES;
-    struct buf text = {.mem = c->mem};
-    campaign_plural(c->caveats[kind], "run", &text);
-    buf_printf(&text, ": %s", caveat_words(kind));
-    if (needs_all_calls && every_run_has_application(c)) {
-        buf_add_str(&text,
-                    "; that is normal, because an application's calls are not in the history");
-        tell_labelled(2, "caveat     ", buf_cstr(&text), out);
-    } else {
-        buf_printf(out, "  caveat     %s\n", buf_cstr(&text));
-    }
-    buf_fini(&text);
+    buf_add_str(out, "  caveat     ");
+    campaign_plural(c->caveats[kind], "run", out);
+    buf_printf(out, ": %s\n", caveat_words(kind));
 }
 
 void caveats_tell(const struct campaign *c, bool verbose, struct buf *out)

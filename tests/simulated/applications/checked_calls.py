@@ -238,7 +238,8 @@ class Unserved(Case):
     def test_the_version_does_not_count_as_service(self):
         said = self.serve("curl -s $ETCDCTL_ENDPOINTS/version; curl -s $ETCDCTL_ENDPOINTS/v3/cluster/member/list -d {} "
                           "-H 'Authorization: a.1'")
-        self.assertRegex(said, r"no request of a succeeded apart from authentication or /version, although .* calls of MemberList")
+        self.assertRegex(said, r"no request of a succeeded apart from authentication or /version, "
+                               r"although .* calls of MemberList")
 
     def test_authentication_does_not_count_as_service(self):
         said = self.serve("etcdctl --user root:secret get a --rev 99")

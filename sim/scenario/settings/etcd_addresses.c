@@ -4,7 +4,6 @@
 
 #include "base/array.h"
 #include "base/each.h"
-#include "base/macros.h"
 #include "base/text.h"
 #include "base/url.h"
 
@@ -42,56 +41,6 @@ static bool parse_tcp(const char *text, struct url *url)
     return url_parse(slice_str(text), url) == 0 && !url->local;
 }
 
-/* Listeners -------------------------------------------------------------------------------------*/
-
-static bool share_socket(const char *one, const char *other)
-{
-    struct url a;
-    struct url b;
-    return parse_tcp(one, &a) && parse_tcp(other, &b) && a.port == b.port && a.port != 0 &&
-           strcmp(a.host, b.host) == 0;
-}
-
-/* Returns the first of `urls` that has the address and the port of one of `others`, or NULL. */
-static const char *shared_url(struct urls urls, struct urls others)
-{
-    ARRAY_EACH (url, urls.texts) {
-        ARRAY_EACH (other, others.texts) {
-            if (share_socket(*url, *other)) {
-                return *url;
-            }
-        }
-    }
-    return NULL;
-}
-
-static void check_listeners(struct etcd_file *file, struct mem *mem)
-{
-    static const struct {
-        const char *name;
-        const char *otherwise;
-    } keys[] = {{"listen-peer-urls", DEFAULT_PEER},
-                {"listen-client-urls", "http://localhost:2379"},
-                {"listen-metrics-urls", ""}};
-    if (strcmp(flag_value_or(&file->flags, "socket-reuse-port", "false"), "false") != 0) {
-        return;
-    }
-    for (size_t i = 0; i < COUNT(keys); i++) {
-        for (size_t k = 0; k < i; k++) {
-            const char *url =
-                shared_url(urls_of(&file->flags, keys[i].name, keys[i].otherwise, mem),
-                           urls_of(&file->flags, keys[k].name, keys[k].otherwise, mem));
-            if (url != NULL) {
-                file->late_error = text_printf(
-                    mem, "%s has %s, whose address is already in use by %s; give each its own port",
-                    keys[i].name, url, keys[k].name);
-            }
-        }
-    }
-}
-
-/* The initial cluster ---------------------------------------------------------------------------*/
-
 /* Returns one text for all spellings of a host that etcd does not look up; NULL for any other. */
 static const char *literal_host(const char *host, char text[static INET6_ADDRSTRLEN])
 {
@@ -104,6 +53,94 @@ static const char *literal_host(const char *host, char text[static INET6_ADDRSTR
     }
     return inet_ntop(AF_INET6, &address, text, INET6_ADDRSTRLEN);
 }
+
+/* Listeners -------------------------------------------------------------------------------------*/
+
+enum listen_key {
+    LISTEN_PEERS,
+    LISTEN_CLIENTS,
+    LISTEN_HTTP,
+    LISTEN_METRICS,
+    LISTEN_KEYS
+};
+
+static const struct {
+    const char *name;
+    const char *otherwise;
+} listen_keys[LISTEN_KEYS] = {
+    [LISTEN_PEERS] = {"listen-peer-urls", DEFAULT_PEER},
+    [LISTEN_CLIENTS] = {"listen-client-urls", "http://localhost:2379"},
+    [LISTEN_HTTP] = {"listen-client-http-urls", ""},
+    [LISTEN_METRICS] = {"listen-metrics-urls", ""},
+};
+
+struct listener {
+    enum listen_key key;
+    const char *text;
+    struct url url;
+    const char *address; /* to which it binds; NULL: all addresses, of IPv4 and IPv6 */
+};
+
+static const char *bound_address(const char *host, struct mem *mem)
+{
+    char text[INET6_ADDRSTRLEN];
+    const char *literal = literal_host(host, text);
+    const char *address = literal != NULL ? literal : host;
+    if (strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0) {
+        return NULL;
+    }
+    return strcmp(address, "localhost") == 0 ? "127.0.0.1" : text_printf(mem, "%s", address);
+}
+
+static bool is_for_clients(const struct listener *listener)
+{
+    return listener->key == LISTEN_CLIENTS || listener->key == LISTEN_HTTP;
+}
+
+static bool do_conflict(const struct listener *a, const struct listener *b, bool reuses_ports)
+{
+    if (a->url.port != b->url.port || a->url.port == 0) {
+        return false;
+    }
+    /* Client URLs with the same text as their host share a socket, which only one key may name. */
+    if (is_for_clients(a) && is_for_clients(b) && strcmp(a->url.host, b->url.host) == 0) {
+        return a->key != b->key;
+    }
+    return !reuses_ports &&
+           (a->address == NULL || b->address == NULL || strcmp(a->address, b->address) == 0);
+}
+
+static void check_listeners(struct etcd_file *file, struct mem *mem)
+{
+    const bool reuses_ports =
+        strcmp(flag_value_or(&file->flags, "socket-reuse-port", "false"), "false") != 0;
+    ARRAY(struct listener) earlier = {0};
+    for (enum listen_key key = 0; key < LISTEN_KEYS; key++) {
+        const struct urls urls =
+            urls_of(&file->flags, listen_keys[key].name, listen_keys[key].otherwise, mem);
+        ARRAY_EACH (text, urls.texts) {
+            struct listener next = {.key = key, .text = *text};
+            if (!parse_tcp(*text, &next.url)) {
+                continue;
+            }
+            next.address = bound_address(next.url.host, mem);
+            ARRAY_EACH (other, earlier) {
+                if (do_conflict(other, &next, reuses_ports)) {
+                    file->late_error = text_printf(
+                        mem,
+                        "%s has %s, whose address is already in use by %s of %s; remove one, or "
+                        "give each its own port",
+                        listen_keys[key].name, next.text, other->text,
+                        listen_keys[other->key].name);
+                    return;
+                }
+            }
+            *ARRAY_PUSH(mem, earlier) = next;
+        }
+    }
+}
+
+/* The initial cluster ---------------------------------------------------------------------------*/
 
 /* False if the URLs differ whatever their hosts resolve to (netutil.URLStringsEqual). */
 static bool may_be_equal(const char *one, const char *other)
@@ -163,8 +200,9 @@ static const char *initial_cluster_error(const struct flag_list *flags, struct m
     struct urls all = {0};
     struct urls own = {0};
     /* etcd replaces the default by what it discovers, or by the member's own name and URLs. */
-    if (*cluster == '\0' || (strcmp(cluster, DEFAULT_CLUSTER) == 0 &&
-                             (has_discovery(flags) || strcmp(name, DEFAULT_NAME) != 0))) {
+    const bool is_default = strcmp(cluster, DEFAULT_CLUSTER) == 0;
+    if (((is_default || *cluster == '\0') && has_discovery(flags)) ||
+        (is_default && strcmp(name, DEFAULT_NAME) != 0)) {
         return NULL;
     }
     for (struct slice rest = slice_str(cluster); rest.len > 0;) {

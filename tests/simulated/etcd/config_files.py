@@ -82,6 +82,13 @@ WRONG_ADDRESSES = (
     ("listen-client-urls: http://127.0.0.1:CLIENT,http://127.0.0.1:PEER", "already in use"),
     ("listen-metrics-urls: http://127.0.0.1:CLIENT", "already in use"),
     ("listen-metrics-urls: http://127.0.0.1:PEER", "already in use"),
+    ("listen-metrics-urls: http://localhost:CLIENT", "already in use"),
+    ("listen-client-urls: http://localhost:CLIENT,http://127.0.0.1:CLIENT", "already in use"),
+    ("listen-peer-urls: http://127.0.0.1:PEER,http://127.0.0.1:PEER", "already in use"),
+    *(() if IS_3_4 else (
+        ("listen-client-http-urls: http://127.0.0.1:PEER", "already in use"),
+        ("listen-client-http-urls: http://127.0.0.1:CLIENT\nsocket-options: {reuse-port: true}", "already in use"))),
+    ("initial-cluster: ''", "lacks the member's name"),
     ("wal-dir: data", "a directory of its own"),
     ("wal-dir: ./data/member/", "a directory of its own"),
     ("wal-dir: data\ndata-dir: data/a", "a directory of its own"),
@@ -92,6 +99,7 @@ GOOD_ADDRESSES = (
     "initial-advertise-peer-urls: http://127.0.0.1:PEER, http://127.0.0.2:PEER",
     "listen-peer-urls: http://127.0.0.2:CLIENT",
     "listen-peer-urls: http://127.0.0.1:0\nlisten-metrics-urls: http://127.0.0.1:0",
+    "listen-client-urls: http://127.0.0.1:CLIENT,http://127.0.0.1:CLIENT",
     "wal-dir: data/wal",
     "wal-dir: data/a\ndata-dir: data/ab",
     "wal-dir: data\nmax-snapshots: 0",
@@ -185,6 +193,14 @@ class RealEtcd(Case):
         for lines, error in WRONG_ADDRESSES:
             with self.subTest(lines):
                 self.assert_refused(lines, error)
+
+    def test_a_listener_on_all_addresses_takes_its_port_from_every_other(self):
+        """No real etcd runs here, because tests listen only on the loopback."""
+        for lines in ("listen-client-urls: http://0.0.0.0:CLIENT,http://127.0.0.1:CLIENT",
+                      "listen-metrics-urls: http://[::]:PEER"):
+            with self.subTest(lines):
+                self.write_file(lines)
+                self.assertIn("already in use", self.run_with(self.read("etcd.yml"), code=INVALID))
 
     def test_a_file_with_which_etcd_panics_is_refused(self):
         self.assert_refused("auto-compaction-mode: periodic\nauto-compaction-retention: 1ns", "integer divide by zero")

@@ -13,8 +13,10 @@ static const struct setup application = {.seed = 1, .is_application = true};
 static struct slice output_on_linux(void)
 {
     static char output[1 << 16];
-    // NOLINTNEXTLINE(cert-env33-c): the line is fixed
-    FILE *pipe = popen("d=$(mktemp -d) && cd $d && ulimit -c 0 && " CALLS " && rm -rf $d", "r");
+    /* A copy runs, because root becomes the user nobody, who may be unable to reach the build. */
+    const char *line = "d=$(mktemp -d) && cd $d && ulimit -c 0 && install " CALLS " . && "
+                       "./$(basename " CALLS ") && rm -rf $d";
+    FILE *pipe = popen(line, "r"); // NOLINT(cert-env33-c): the line is fixed
     size_t len = fread(output, 1, sizeof(output) - 1, pipe);
     assert_int_equal(pclose(pipe), 0);
     assert_null(strstr(output, ": FAILED"));

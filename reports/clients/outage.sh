@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# What the scripts of this directory share: one etcd on the loopback interface of a network namespace of their own, and
-# an outage in which only the script can reach it. A script sources this file with its own arguments, ETCD [MODE].
+# What the scripts of this directory and of ../services share: one etcd on the loopback interface of a network namespace
+# of their own, and an outage in which only the script can reach it. A script sources this file with its own arguments,
+# ETCD [MODE].
 set -u
 if [ "${3:-}" != inside ]; then
     if ! etcd=$(command -v "${1:-}") || ! [[ ${2:-} =~ ^(${modes:=control})?$ ]]; then

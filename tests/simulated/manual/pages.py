@@ -74,7 +74,7 @@ def mistakes():
     for page in docs:
         if page != index and f"]({page.relative_to(DOCS)})" not in index.read_text():
             yield f"{index} has no link to {page}"
-    for system in "etcd", "dqlite", "zookeeper", "hashicorp-raft", "nomad", "charts", "clients":
+    for system in "etcd", "dqlite", "zookeeper", "hashicorp-raft", "nomad", "charts", "clients", "services":
         yield from unlisted_reports(ROOT / "reports" / system)
 
 

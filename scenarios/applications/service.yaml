@@ -3,9 +3,10 @@ scenario: service
 about: |
   Random faults that break long-running clients of etcd: long outages, silent and isolated members, connections
   that a firewall has forgotten, compaction, a learner among the endpoints, a replaced member, and a restore from a
-  backup. Each seed has a few of them. The program of `--app service=COMMAND` must keep running, and must be served
-  and hold a watch again if the faults have cut it off. With `--holds`, a final outage also lets its leases expire
-  and a compaction pass its watches, and it must get them back.
+  backup. Each seed has a few of them, and half of the seeds first kill and restart the program of
+  `--app service=COMMAND`. It must not exit by itself, and must be served and hold a watch again if the faults have
+  cut it off. With `--holds`, a final outage also lets its leases expire and a compaction pass its watches, and it
+  must get them back.
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 200}    # fewer heartbeats make the runs cheaper
 localhost: true       # in the simulator, localhost:2379 leads to n1
@@ -23,6 +24,7 @@ apps:
     # leads: "^leading"                 # with several instances, of which only one may lead
     # yields: "^following"
     # restart: 1s                       # if it may exit with an error and be started again
+    # restartable: false                # if it must not be killed; or --restartable false
 
 # Another client writes unrelated keys, so that compaction passes a watcher that has fallen behind.
 load:
@@ -35,6 +37,7 @@ outcome: applications    # the outcome rates the calls of the program, not those
 
 # Faults begin in the first 70 s, and end by 100 s. The longest outlast the 60 s of a session of etcd's Go client.
 nemesis:
+  restart: {mean-every: 5s, for: 100ms..2s, hits: service}    # before the others, whose damage it could hide
   crash: {mean-every: 55s, for: 1s..30s, kinds: once, hits: members}
   power-off: {mean-every: 60s, for: 5s..30s, hits: members}
   pause: {mean-every: 50s, for: 2s..30s}

@@ -8,8 +8,8 @@
 static const struct option_group groups[] = {
     {"the server under test",
      "--on --flag --config-file --tls --env --program --no-copied-flags --omitted-keys", NULL},
-    {"applications and scripts", "--app --holds --image --host-file --wait --date --root-password",
-     NULL},
+    {"applications and scripts",
+     "--app --holds --restartable --image --host-file --wait --date --root-password", NULL},
     {"runbooks", "--effect", &command_runbook},
     {"members that your own script starts", "--start-command --pre-stop --volume --restart --grace",
      NULL},

@@ -33,8 +33,8 @@ bool faults_are_drawn(const struct journal *journal)
                      recording_is_exempt(journal, RULE_APPLICATION_DECIDED)) ||
                     journal->given->failpoints.chance_ppm != 0;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        is_drawn |= journal->given->nemesis[i].mean_ns != 0 && i != NEMESIS_MEMBERSHIP &&
-                    i != NEMESIS_COMMANDS;
+        is_drawn |= scenario_draws_kind(journal->given, i, &journal->options.apps) &&
+                    i != NEMESIS_MEMBERSHIP && i != NEMESIS_COMMANDS;
     }
     return is_drawn;
 }

@@ -355,7 +355,7 @@ static void check_random_kinds(struct journal *journal)
     }
     for (enum nemesis_kind kind = 0; kind < NEMESIS_KINDS; kind++) {
         const struct nemesis_spec *spec = &given->nemesis[kind];
-        if (spec->mean_ns != 0) {
+        if (scenario_draws_kind(given, kind, &journal->options.apps)) {
             const bool is_rare = spec->mean_ns / RARE_FACTOR > journal->end_ns - journal->zero_ns;
             struct buf what = {.mem = journal->mem};
             buf_add_str(&what, "a random fault of the kind ");

@@ -127,6 +127,14 @@ static void on_reached(struct failpoint_trap *trap)
     uint32_t kinds = nemesis->scenario->failpoints.kinds;
     uint32_t endings = kinds & ~bit(FAILPOINT_PAUSE);
     bool may_hold = kinds != endings && drawn->can_hold;
+    if (victim->who.kind == WHO_INSTANCE &&
+        (targets_killable(nemesis) & bit(victim->who.member)) == 0) {
+        endings = 0;
+        if (!may_hold) {
+            task_remove_trap(victim->task, trap);
+            return;
+        }
+    }
     bool ends = !may_hold || (endings != 0 && !drawn->is_favoured &&
                               rng_chance(&r->rng, trap->at.function ? ENDS_PPM : FILE_ENDS_PPM));
     bool crashes = ends && draw_element(&r->rng, endings) == FAILPOINT_CRASH;

@@ -146,6 +146,9 @@ struct nemesis {
     struct engine_event restart;
     int64_t stop_ns; /* when the leader is stopped; likewise */
     struct engine_event stop;
+    int64_t kills_end_ns; /* when `restart` gives way to the other faults; 0: the run has none */
+    struct engine_event kill;
+    struct rng kill_rng;
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     uint32_t event_counts[AIMS];
     ARRAY(struct method_count) methods;
@@ -389,6 +392,8 @@ static inline bool nemesis_avoids(const struct nemesis *nemesis, enum bug_trigge
 bool targets_choose(struct nemesis *nemesis, enum nemesis_kind kind);
 /* Ends that choice. `first` is the first step of the fault. */
 void targets_release(struct nemesis *nemesis, size_t first);
+/* Returns the instances that are restartable. */
+uint64_t targets_killable(const struct nemesis *nemesis);
 /* Return those that run, and those of them that `hits` allows. */
 uint64_t targets_running(const struct nemesis *nemesis);
 uint64_t targets_allowed(const struct nemesis *nemesis, enum nemesis_kind kind);
@@ -411,6 +416,10 @@ bool draw_restart_of_all(struct nemesis *nemesis, struct rng *rng, struct scenar
 /* A trait: the leader is stopped once, and hands its role over. */
 bool draw_stop_of_leader(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 void restarts_begin(struct nemesis *nemesis);
+
+/* app_restarts.c */
+/* Decides whether the run has `restart`, and sets nemesis->kills_end_ns. */
+void app_restarts_begin(struct nemesis *nemesis);
 
 /* catch_up.c */
 /* A trait: followers with slow disks need snapshots, and the leader changes meanwhile. */

@@ -388,8 +388,13 @@ static void set_due(struct attack *attack)
 {
     struct nemesis *nemesis = attack->nemesis;
     int64_t mean = nemesis->scenario->nemesis[attack->kind].mean_ns;
+    int64_t from_ns = journal_now(nemesis->journal);
+    if (nemesis->kills_end_ns != 0 && attack->kind != NEMESIS_COMMANDS) {
+        from_ns = MAX(from_ns, nemesis->kills_end_ns);
+        mean /= 2; /* the kills take half of the time, and the run keeps its number of faults */
+    }
     engine_set(nemesis->journal->engine, &attack->due,
-               journal_now(nemesis->journal) + 1 + rng_range(&nemesis->rng, 0, 2 * mean));
+               from_ns + 1 + rng_range(&nemesis->rng, 0, 2 * mean));
 }
 
 void nemesis_inject(struct nemesis *nemesis, enum nemesis_kind kind, size_t victim)
@@ -461,6 +466,7 @@ void nemesis_begin(struct nemesis *nemesis)
     nemesis->recovery = SIZE_MAX;
     nemesis->backup = SIZE_MAX;
     subsets_draw(nemesis);
+    app_restarts_begin(nemesis);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct attack *attack = &nemesis->attacks[i];
         *attack = (struct attack){

@@ -21,10 +21,19 @@ uint64_t targets_running(const struct nemesis *nemesis)
                                 : journal_running(nemesis->journal);
 }
 
+uint64_t targets_killable(const struct nemesis *nemesis)
+{
+    return scenario_killable_instances(nemesis->scenario, &nemesis->journal->options.apps);
+}
+
 uint64_t targets_allowed(const struct nemesis *nemesis, enum nemesis_kind kind)
 {
-    return targets_running(nemesis) &
-           (nemesis->app != NULL ? nemesis->scenario->nemesis[kind].instances : UINT64_MAX);
+    if (nemesis->app == NULL) {
+        return targets_running(nemesis);
+    }
+    const bool kills = kind == NEMESIS_CRASH || kind == NEMESIS_POWER_OFF;
+    return targets_running(nemesis) & nemesis->scenario->nemesis[kind].instances &
+           (kills ? targets_killable(nemesis) : UINT64_MAX);
 }
 
 static struct who leader_role(const struct nemesis *nemesis)

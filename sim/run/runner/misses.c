@@ -133,6 +133,22 @@ bool scenario_has_nemesis(const struct scenario *s)
     return has_nemesis;
 }
 
+/* False if the only random faults are kills that `restartable: false` forbids. */
+static bool can_draw_fault(const struct journal *journal)
+{
+    const struct scenario *s = journal->given;
+    const struct failpoint_draws *draws = &s->failpoints;
+    const uint64_t killable = scenario_killable_instances(s, &journal->options.apps);
+    const bool has_failpoint_target = (s->member_count > 0 && !draws->spares_members) ||
+                                      (draws->kinds & bit(FAILPOINT_PAUSE)) != 0 ||
+                                      (draws->instances & killable) != 0;
+    bool can_draw = s->swarm || s->walk.present || (draws->chance_ppm != 0 && has_failpoint_target);
+    for (enum nemesis_kind kind = 0; kind < NEMESIS_KINDS; kind++) {
+        can_draw |= scenario_draws_kind(s, kind, &journal->options.apps);
+    }
+    return can_draw;
+}
+
 static bool has_random_fault(const struct run *run)
 {
     bool has_fault = false;
@@ -183,8 +199,7 @@ static void add_steps(const struct run *run, struct run_misses *misses)
     const struct journal *journal = run->journal;
     bool has_fault = has_random_fault(run);
     /* With the profile `calm`, a swarm asks for runs without faults. */
-    const bool needs_random_fault = scenario_has_nemesis(journal->given) &&
-                                    !journal->given->plan.is_optional &&
+    const bool needs_random_fault = can_draw_fault(journal) && !journal->given->plan.is_optional &&
                                     journal->drawn.focus != FOCUS_CALM;
     bool lacks_fault = needs_random_fault && !has_fault && !journal->cut_short;
     if (lacks_fault) {

@@ -197,6 +197,8 @@ static const struct key_rule app_keys[] = {
     {"exit", read_exit, "comparison | =any",
      "Exit codes that are allowed when an instance exits on its own"},
     {"restart", read_restart, "duration", "Restarts an instance this long after it exits"},
+    {"restartable", IN(struct app_spec, is_restartable), "bool",
+     "Lets random faults and --each-call kill an instance and start it again; default: true"},
     {"restart-during-start", IN(struct app_spec, restarts_during_start), "bool",
      "Restarts an instance that exits with an error after a fault at a call of its start, as a "
      "supervisor would; default: false"},
@@ -262,7 +264,8 @@ static void read_app(struct parser *p, const struct tree *key, const struct tree
                            .at = key->at,
                            .count = 1,
                            .running = UINT64_MAX,
-                           .checks_recovery = true};
+                           .checks_recovery = true,
+                           .is_restartable = true};
     t = usual_keys(p, t, "application");
     if (!name_is_word(p, app.name, app.at) ||
         (t->kind != TREE_NULL && !MAP_READ_AS(p, t, role, app_keys, &app))) {
@@ -307,6 +310,15 @@ void apps_read(struct parser *p, const struct tree *t)
     for (size_t i = 0; i < t->count; i++) {
         read_app(p, t->keys[i], t->items[i]);
     }
+}
+
+uint64_t scenario_killable_instances(const struct scenario *s, const struct app_commands *commands)
+{
+    uint64_t instances = 0;
+    for (size_t i = 0; i < s->app_count; i++) {
+        instances |= app_may_be_killed(&s->apps[i], commands) ? app_instances(&s->apps[i]) : 0;
+    }
+    return instances;
 }
 
 /* True if the name is the application's, or could be that of one of its instances. */

@@ -392,12 +392,37 @@ static void read_walk(struct parser *p, void *into, const struct tree *t)
     }
 }
 
+static const struct key_rule restart_keys[] = {
+    MEAN_KEY,
+    FOR_KEY,
+    {"hits", read_hits, "texts", "Applications or instances to kill; default: all"},
+};
+
+static void read_restart(struct parser *p, void *into, const struct tree *t)
+{
+    struct nemesis_reading r = {.spec = &((struct nemesis_plan *)into)->restart};
+    *r.spec = (struct nemesis_spec){.at = t->at,
+                                    .duration = {true, 500 * MS_NS, 5 * SEC_NS, t->at},
+                                    .spares_members = true,
+                                    .instances = UINT64_MAX};
+    if (!MAP_READ(p, t, "`restart`", restart_keys, &r)) {
+        return;
+    }
+    if (tree_get(t, "mean-every") == NULL) {
+        diagnostic_add(p->m, t->at, "`restart` needs `mean-every`, for instance 10s");
+    } else if (!r.spec->spares_members || p->s->app_count == 0) {
+        diagnostic_add(p->m, t->at, "`restart` is for applications; use `crash` for members");
+    }
+}
+
 /* The keys of `nemesis` after those of enum nemesis_kind. The first two inject faults, too. */
 static const struct key_rule further_keys[] = {
     {"failpoints", failpoint_draws_read, "random-failpoints",
      "Random pauses and crashes in etcd's functions, mostly in rarely called ones"},
     {"walk", read_walk, "quorum-walk",
      "Quorum walk: keeps only a bare quorum running, and replaces it by overlapping ones"},
+    {"restart", read_restart, "random-restart",
+     "In half of the seeds, kills and restarts applications before the other faults begin"},
     {"calm", IN(struct nemesis_plan, calm_ns), "duration",
      "Quiet period at the end of the timeline, in which no random fault begins; default: 0s"},
     {"subsets", IN(struct nemesis_plan, subsets), "bool",
@@ -421,7 +446,9 @@ void nemesis_read(struct parser *p, const struct tree *t)
     for (size_t i = 0; i < FAULT_KEYS; i++) {
         named += tree_get(t, rules[i].name) != NULL;
     }
-    if (named == 0) {
+    if (named == 0 && tree_get(t, "restart") != NULL) {
+        diagnostic_add(p->m, t->at, "`restart` precedes other faults; without any, use `crash`");
+    } else if (named == 0) {
         diagnostic_add(p->m, t->at, "`nemesis` names no kind of fault: %s",
                        key_names(p, rules, FAULT_KEYS, "or"));
     }
@@ -515,6 +542,7 @@ void nemesis_schema(struct json *j)
     }
     define_variants(j, "aim", aims, COUNT(aims));
     define_variants(j, "kind-of-walk", walk_exits, COUNT(walk_exits));
+    SCHEMA_TABLE(j, "random-restart", "mean-every", restart_keys);
     SCHEMA_TABLE(j, "quorum-walk", "", walk_keys);
     SCHEMA_TABLE(j, "nemesis", "", all);
 }
@@ -545,4 +573,14 @@ bool scenario_draws_faults(const struct scenario *s)
         draws = draws || s->nemesis[i].mean_ns != 0;
     }
     return draws;
+}
+
+bool scenario_draws_kind(const struct scenario *s, enum nemesis_kind kind,
+                         const struct app_commands *commands)
+{
+    const struct nemesis_spec *spec = &s->nemesis[kind];
+    const bool kills = kind == NEMESIS_CRASH || kind == NEMESIS_POWER_OFF;
+    return spec->mean_ns != 0 &&
+           (!kills || !spec->spares_members ||
+            (spec->instances & scenario_killable_instances(s, commands)) != 0);
 }

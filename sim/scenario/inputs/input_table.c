@@ -211,6 +211,16 @@ static const struct run_input rows[] = {
              "`mirror` that misses no revision. PREFIX=N counts the leased keys of all instances, "
              "or the instances that watch; `watch-by-leader` and `mirror-by-leader` ask only the "
              "leader; and NAME.KIND selects one of several applications"},
+    {.option = "--restartable",
+     .placeholder = "BOOL",
+     .type = RUN_INPUT_CHOICE,
+     .choices = "true false",
+     .at = AT(apps.restartable),
+     .group = RUN_INPUTS_APPS,
+     .key = "restartable",
+     .trust = TRUSTED_ALWAYS,
+     .help = "false: run as with `restartable: false` for each application, so that random faults "
+             "and --each-call never kill it"},
     {.option = "--effect",
      .placeholder = "NAME=VALUE",
      .type = RUN_INPUT_LIST,

@@ -106,6 +106,7 @@ struct app_spec {
     bool history;         /* true if its instances have to write their calls */
     struct holding_list holds;
     bool has_final_outage; /* which takes from its instances what they must hold */
+    bool is_restartable;   /* the key; app_may_be_killed also reads --restartable */
 };
 
 struct instance_spec {
@@ -202,6 +203,12 @@ static inline bool members_are_pods(const struct pod_commands *member)
     return member->start != NULL || pods_have_chart(member);
 }
 
+/* In the order of the choices of --restartable. */
+enum restartable_option {
+    RESTARTABLE_BY_KEY,
+    RESTARTABLE_NONE
+};
+
 struct app_commands {
     struct pod_commands member;
     struct app_command named[APP_COMMANDS_MAX]; /* --app NAME=COMMAND */
@@ -209,6 +216,7 @@ struct app_commands {
     struct app_image images[APP_COMMANDS_MAX]; /* --image */
     size_t image_count;
     struct text_list holds;
+    enum restartable_option restartable;
     struct text_list host_files;
     struct text_list effect;   /* of a runbook, see scenario/runbook_effect.h */
     const char *root_password; /* of etcd's user root; NULL: not given */
@@ -222,8 +230,17 @@ struct app_commands {
     const char *files; /* a line CHECKSUM PATH for each of those files; NULL: none */
 };
 
+/* False if only a written step may kill the application's instances. */
+static inline bool app_may_be_killed(const struct app_spec *app,
+                                     const struct app_commands *commands)
+{
+    return app->is_restartable && commands->restartable == RESTARTABLE_BY_KEY;
+}
+
 struct scenario;
 
+/* Returns the instances of all applications for which app_may_be_killed is true. */
+uint64_t scenario_killable_instances(const struct scenario *s, const struct app_commands *commands);
 /* Returns how many applications of the scenario are tools of etcd. */
 size_t scenario_tool_count(const struct scenario *s);
 /* Returns how many items of the list are the application with this index, or its instances. */

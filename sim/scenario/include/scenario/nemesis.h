@@ -162,6 +162,7 @@ struct nemesis_plan {
     int64_t calm_ns;  /* the last part of the timeline, in which no fault begins */
     bool is_optional; /* a run needs none of the faults */
     bool subsets;     /* each seed uses only some kinds, variants and aims, at a pace of its own */
+    struct nemesis_spec restart; /* kills of instances, before the other faults begin */
 };
 
 enum failpoint_kind {

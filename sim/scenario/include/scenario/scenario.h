@@ -373,6 +373,9 @@ bool scenario_compare(const struct compare *c, int64_t value);
 void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, struct buf *out);
 /* True if the seed chooses faults, flags or the number of members. */
 bool scenario_draws_faults(const struct scenario *s);
+/* True if `nemesis` has this kind, and `restartable: false` leaves it a target. */
+bool scenario_draws_kind(const struct scenario *s, enum nemesis_kind kind,
+                         const struct app_commands *commands);
 /* True if `optional-flags` has the name, with or without etcd's prefix "experimental-". */
 bool scenario_flag_is_optional(const struct scenario *s, const char *name);
 

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "engine/places.h"
 
 void engine_init(struct engine *engine, struct mem *mem, uint64_t seed)
 {
@@ -116,14 +117,27 @@ static void take_out(struct engine *engine, size_t at)
     }
 }
 
-void engine_set(struct engine *engine, struct engine_event *event, int64_t at_ns)
+struct engine_place engine_reserve(struct engine *engine, uint64_t count)
+{
+    const struct engine_place first = {engine->seq_next, engine->event};
+    engine->seq_next += count;
+    return first;
+}
+
+void engine_set_in_place(struct engine *engine, struct engine_event *event, int64_t at_ns,
+                         struct engine_place place)
 {
     ASSERT(event->run != NULL);
     engine_cancel(engine, event);
     event->at_ns = at_ns < engine->now_ns ? engine->now_ns : at_ns;
-    event->seq = engine->seq_next++;
-    event->cause = engine->event;
+    event->seq = place.seq;
+    event->cause = place.cause;
     insert(engine, event);
+}
+
+void engine_set(struct engine *engine, struct engine_event *event, int64_t at_ns)
+{
+    engine_set_in_place(engine, event, at_ns, engine_reserve(engine, 1));
 }
 
 void engine_cancel(struct engine *engine, struct engine_event *event)

@@ -15,6 +15,7 @@
 #include "native/checkpoint.h"
 #include "operator/runbook.h"
 #include "run.h"
+#include "timeline/adoption.h"
 
 /* Requests and responses: a length, and that many bytes -----------------------------------------*/
 
@@ -61,6 +62,12 @@ static bool receive_message(int fd, struct buf *out)
 
 /* The process of the checkpoint, and its forks --------------------------------------------------*/
 
+static bool no_fork_is(const char *value)
+{
+    const char *no_fork = getenv("QUORATE_NO_FORK");
+    return no_fork != NULL && strcmp(no_fork, value) == 0;
+}
+
 struct serving {
     const struct checkpoint_options *options;
     int fd;
@@ -83,15 +90,21 @@ static void serve(struct run *run, void *data)
     struct serving *serving = data;
     const int64_t at_ns = serving->at_ns;
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct native_checkpoint *world = native_checkpoint_take(mem_pool_mem(pool));
+    const struct checkpoint_options *options = serving->options;
+    const bool is_wanted = !options->has_to_pay || no_fork_is("0") || native_checkpoint_pays();
+    struct native_checkpoint *world = is_wanted ? native_checkpoint_take(mem_pool_mem(pool)) : NULL;
     enum native_fork result = world != NULL ? NATIVE_FORK_EXITED : NATIVE_FORK_FAILED;
     while (result == NATIVE_FORK_EXITED && (serving->has_request || receive_request(serving))) {
-        serving->has_request = serving->at_ns > at_ns;
-        if (!serving->has_request) {
+        const bool is_accepted = options->accepts == NULL ||
+                                 options->accepts(run, buf_slice(&serving->request), options->data);
+        serving->has_request = is_accepted && serving->at_ns > at_ns;
+        if (!is_accepted) {
+            result = send_message(serving->fd, slice_str("")) ? result : NATIVE_FORK_FAILED;
+        } else if (!serving->has_request) {
             result = native_checkpoint_fork(world);
         } else if (native_checkpoint_resume(world)) {
             mem_pool_free(pool);
-            serving->options->adapt(run, buf_slice(&serving->request), serving->options->data);
+            options->adapt(run, buf_slice(&serving->request), options->data);
             run_pause_at(run, serving->at_ns - 1, serve, serving);
             return;
         } else {
@@ -104,7 +117,29 @@ static void serve(struct run *run, void *data)
     }
     serving->is_fork = true;
     run_start_clocks(run);
-    serving->options->adapt(run, buf_slice(&serving->request), serving->options->data);
+    options->adapt(run, buf_slice(&serving->request), options->data);
+}
+
+/* Only this process and its forks see the changes. */
+static struct scenario *own_scenario(const struct run *run)
+{
+    return (struct scenario *)(uintptr_t)run->s;
+}
+
+/* Returns a run of a copy of the scenario, so that the original can still be compared and adopted.
+ */
+static struct run *new_adaptable_run(const struct checkpoint_options *options, struct mem *mem)
+{
+    struct scenario *copy = mem_alloc(mem, sizeof(*copy));
+    *copy = *options->s;
+    copy->apps = mem_zalloc(mem, copy->app_count + 1, sizeof(copy->apps[0]));
+    for (size_t i = 0; i < copy->app_count; i++) {
+        copy->apps[i] = options->s->apps[i];
+    }
+    struct run *run = run_new(copy, &options->run);
+    run->journal->given = options->s;
+    timeline_prepare_adoption(run->timeline, own_scenario(run));
+    return run;
 }
 
 [[noreturn]] static void run_process(const struct checkpoint_options *options, int fd)
@@ -113,7 +148,8 @@ static void serve(struct run *run, void *data)
     struct serving serving = {
         .options = options, .fd = fd, .at_ns = options->at_ns, .request = {.mem = mem}};
     struct buf response = {.mem = mem};
-    struct run *run = run_new(options->s, &options->run);
+    struct run *run = options->accepts != NULL ? new_adaptable_run(options, mem)
+                                               : run_new(options->s, &options->run);
     run_pause_at(run, options->at_ns - 1, serve, &serving);
     run_go(run);
     /* If the machine has refused something, the checkpoint's own memory may be the reason. */
@@ -129,6 +165,41 @@ static void serve(struct run *run, void *data)
 void run_adopt_seed(struct run *run, uint64_t seed)
 {
     run->journal->options.seed = seed;
+}
+
+static void take_name(struct run *run, const struct scenario *other)
+{
+    struct scenario *own = own_scenario(run);
+    run->journal->given = other;
+    own->name = other->name;
+    own->case_name = other->case_name;
+    own->about = other->about;
+    own->path = other->path;
+    own->text = other->text;
+    own->written_keys = other->written_keys;
+    own->root = other->root;
+    own->sweep = other->sweep;
+}
+
+int64_t run_shared_ns(const struct run *run, const struct scenario *other)
+{
+    const int64_t shared_ns = timeline_shared_ns(run->timeline, other);
+    return shared_ns > run->journal->zero_ns ? shared_ns - run->journal->zero_ns : -1;
+}
+
+bool run_can_adopt(const struct run *run, const struct scenario *other)
+{
+    return run->journal->phase == RUN_TIMELINE &&
+           timeline_shared_ns(run->timeline, other) > journal_now(run->journal);
+}
+
+void run_adopt(struct run *run, const struct scenario *other)
+{
+    const bool is_unmodified = journal_can(run->journal, RUNS_PROGRAM);
+    timeline_adopt(run->timeline, own_scenario(run), other,
+                   is_unmodified ? unmodified_steps(run, other) : other->steps);
+    take_name(run, other);
+    run->has_new_end = true;
 }
 
 static bool adopt_point(struct run *run, struct scenario *own, const struct scenario *other)
@@ -147,16 +218,10 @@ static void adopt(struct run *run, const struct scenario *other,
                   bool (*adopt_steps)(struct run *run, struct scenario *own,
                                       const struct scenario *other))
 {
-    struct scenario *own =
-        (struct scenario *)(uintptr_t)run->s; /* only this fork sees the change */
-    if (!adopt_steps(run, own, other)) {
+    if (!adopt_steps(run, own_scenario(run), other)) {
         _exit(1);
     }
-    run->journal->given = other;
-    own->name = other->name;
-    own->case_name = other->case_name;
-    own->root = other->root;
-    own->sweep = other->sweep;
+    take_name(run, other);
 }
 
 void run_adopt_case(struct run *run, const struct scenario *other)
@@ -173,11 +238,9 @@ void run_adopt_runbook_case(struct run *run, const struct scenario *other)
 
 void checkpoint_open(struct checkpoint *checkpoint, const struct checkpoint_options *options)
 {
-    const char *no_fork = getenv("QUORATE_NO_FORK");
     int ends[2];
     *checkpoint = (struct checkpoint){.is_open = true, .at_ns = options->at_ns};
-    if ((no_fork != NULL && strcmp(no_fork, "1") == 0) ||
-        !target_can(options->run.target, HAS_VIRTUAL_TIME) ||
+    if (no_fork_is("1") || !target_can(options->run.target, HAS_VIRTUAL_TIME) ||
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         return;
     }
@@ -208,10 +271,11 @@ static void end_process(struct checkpoint *checkpoint)
 
 bool checkpoint_fork(struct checkpoint *checkpoint, struct slice request, struct buf *response)
 {
+    const size_t before = response->len;
     if (checkpoint->pid != 0 &&
         send_all(checkpoint->fd, slice_of(&checkpoint->at_ns, sizeof(checkpoint->at_ns))) &&
         send_message(checkpoint->fd, request) && receive_message(checkpoint->fd, response)) {
-        return true;
+        return response->len > before; /* an empty one is a refusal */
     }
     end_process(checkpoint);
     return false;

@@ -337,6 +337,9 @@ static enum engine_end run_with_pauses(struct run *run, int64_t until_ns, uint64
         most -= run->engine->event - before;
         run->pauses = pause->next;
         pause->reached(run, pause->data);
+        if (run->has_new_end) {
+            return ENGINE_UNTIL;
+        }
     }
     return run->is_cut ? ENGINE_STOPPED : run_world(run, until_ns, most);
 }
@@ -509,6 +512,21 @@ static void check_needs(struct journal *journal)
     }
 }
 
+static void run_timeline(struct run *run)
+{
+    struct journal *journal = run->journal;
+    const int64_t cut_ns = journal->options.until_ns;
+    const bool was_cut = journal->cut_short; /* in the warm-up */
+    do {
+        const bool cuts = cut_ns != INT64_MAX && journal->zero_ns + cut_ns < journal->until_ns;
+        run->has_new_end = false;
+        journal->cut_short = was_cut || cuts;
+        if (!journal->stopping || journal_can(journal, SEES_EVENTS)) {
+            run_loop(run, cuts ? journal->zero_ns + cut_ns : journal->until_ns);
+        }
+    } while (run->has_new_end);
+}
+
 void run_go(struct run *run)
 {
     run_start_clocks(run);
@@ -516,15 +534,7 @@ void run_go(struct run *run)
     if (!journal_can(run->journal, SEES_EVENTS)) {
         warm_up_until_ready(run);
     }
-    int64_t until = run->journal->until_ns;
-    if (run->journal->options.until_ns != INT64_MAX &&
-        run->journal->zero_ns + run->journal->options.until_ns < until) {
-        until = run->journal->zero_ns + run->journal->options.until_ns;
-        run->journal->cut_short = true;
-    }
-    if (!run->journal->stopping || journal_can(run->journal, SEES_EVENTS)) {
-        run_loop(run, until);
-    }
+    run_timeline(run);
     postpone_cut(run);
     end_timeline(run);
     run_phases(run, BEFORE_END);

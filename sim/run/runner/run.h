@@ -52,6 +52,7 @@ struct run {
     int64_t started_cpu_ns;
     struct run_pause *pauses; /* sorted by time */
     bool is_cut;              /* by run_cut_at: no further event runs */
+    bool has_new_end;         /* a pause has changed `until` */
     const char *stops_at;     /* the fingerprint of run_stop_at; NULL: none */
     size_t failures_seen;     /* by run_stop_if_failed */
     struct {
@@ -107,6 +108,8 @@ void trace_release(struct run *run);
 /* unmodified.c */
 /* Returns a copy with the target's flags, and without random faults that cannot be done. */
 const struct scenario *unmodified_scenario(struct run *run, const struct scenario *s);
+/* Returns the steps of another scenario with the same setup, as that copy would have them. */
+const struct step *unmodified_steps(struct run *run, const struct scenario *s);
 /* Writes the stacks of options.stacks_of into the journal. Only platform_finish may follow. */
 void unmodified_keep_stacks(struct run *run);
 /* Replaces all failures if the platform could not go on. To be called after all checkers. */

@@ -237,6 +237,20 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
     return own;
 }
 
+const struct step *unmodified_steps(struct run *run, const struct scenario *s)
+{
+    const uint64_t writes = target_snapshot_writes(run->journal->options.target);
+    struct scenario own = *s;
+    if (writes > 0) {
+        set_snapshot_writes(run, &own, writes);
+    }
+    scenario_set_tls(&own, run->s->tls, run->mem);
+    if (scenario_hides_plaintext(run->s)) {
+        scenario_move_plaintext(&own, run->mem);
+    }
+    return own.steps;
+}
+
 void unmodified_keep_stacks(struct run *run)
 {
     const char *name = run->journal->options.stacks_of;

@@ -8,6 +8,7 @@
 #include "members/members_impl.h"
 #include "network/network_impl.h"
 #include "steps/steps_impl.h"
+#include "timeline/adoption.h"
 #include "warm_up/warm_up_impl.h"
 
 struct timeline *timeline_new(struct journal *journal, struct platform *platform,
@@ -35,7 +36,7 @@ struct timeline *timeline_new(struct journal *journal, struct platform *platform
     discovery_service_make(t);
     probes_make(t);
     loads_make(t);
-    steps_make(t, journal->draws ? journal->step_limit : t->s->step_count);
+    steps_make(t, journal->draws ? journal->step_limit : t->s->step_count + ADOPTED_STEPS_MAX);
     reaches_make(t);
     foreign_make(t);
     sites_make(t);

@@ -325,7 +325,8 @@ struct campaign {
     uint64_t differing;
     uint64_t whole;
     uint64_t forked;
-    struct forks *forks; /* in a worker: its checkpoints; NULL: none yet */
+    struct forks *forks;           /* in a worker: its checkpoints; NULL: none yet */
+    struct case_forks *case_forks; /* likewise */
     ARRAY(uint64_t)
     stored_here;            /* in a worker: hashes of the fingerprints of runs that it stored */
     uint64_t runs_here;     /* in a worker: its runs that can do without a record if they pass */

@@ -127,9 +127,12 @@ static struct ending run_forked(struct attempt *a)
     struct ending end = {.problem = "not forked from its checkpoint; is QUORATE_NO_FORK set?"};
     struct buf response = {.mem = a->result->why.mem};
     struct checkpoint checkpoint;
-    checkpoint_open(&checkpoint,
-                    &(struct checkpoint_options){a->s, a->options, a->s->checkpoint.at_ns,
-                                                 adopt_seed, report_ending, a});
+    checkpoint_open(&checkpoint, &(struct checkpoint_options){.s = a->s,
+                                                              .run = a->options,
+                                                              .at_ns = a->s->checkpoint.at_ns,
+                                                              .adapt = adopt_seed,
+                                                              .report = report_ending,
+                                                              .data = a});
     if (checkpoint_fork(&checkpoint, slice_str("run"), &response) && response.len == sizeof(end)) {
         memcpy(&end, response.ptr, sizeof(end));
     }

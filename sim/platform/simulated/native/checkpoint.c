@@ -6,9 +6,11 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/duration.h"
@@ -17,6 +19,8 @@
 #include "native/processes.h"
 
 #define CHECK_NS (50 * MS_NS) /* between two looks for a process that has died */
+/* About the CPU time that the copy of one process takes, with the pages that it then writes. */
+#define FORK_NS (15 * MS_NS)
 
 struct saved_bytes {
     void *at;
@@ -154,6 +158,32 @@ struct native_checkpoint *native_checkpoint_take(struct mem *mem)
     checkpoint->is_released = mmap(NULL, checkpoint->stubs.count + 1, PROT_READ | PROT_WRITE,
                                    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     return checkpoint->is_released != MAP_FAILED ? checkpoint : NULL;
+}
+
+static int64_t process_cpu_ns(pid_t pid)
+{
+    clockid_t clock;
+    struct timespec used = {0};
+    if (clock_getcpuclockid(pid, &clock) == 0) {
+        clock_gettime(clock, &used);
+    }
+    return used.tv_sec * SEC_NS + used.tv_nsec;
+}
+
+bool native_checkpoint_pays(void)
+{
+    struct rusage ended = {0};
+    getrusage(RUSAGE_CHILDREN, &ended);
+    int64_t gain_ns = process_cpu_ns(getpid()) - FORK_NS +
+                      (ended.ru_utime.tv_sec + ended.ru_stime.tv_sec) * SEC_NS +
+                      (ended.ru_utime.tv_usec + ended.ru_stime.tv_usec) * 1000;
+    list_each (it, children_all()) {
+        const struct stub_shared *shared = container_of(it, struct child, link)->shared;
+        for (size_t i = 0; i < NATIVE_PROCESSES_MAX; i++) {
+            gain_ns += shared->real_ids[i] != 0 ? process_cpu_ns(shared->real_ids[i]) - FORK_NS : 0;
+        }
+    }
+    return gain_ns > 0;
 }
 
 /* Forking ---------------------------------------------------------------------------------------*/

@@ -102,6 +102,18 @@ void printed_reset(struct timeline *t, const struct predicate *p)
     }
 }
 
+void printed_forget(struct timeline *t, const struct predicate *p)
+{
+    if (p != NULL && p->op == PRED_PRINTED) {
+        struct awaited_line *awaited = awaited_line_of(t, p);
+        regfree(awaited->pattern);
+        *awaited = t->app_checks->awaited.items[--t->app_checks->awaited.count];
+    } else if (p != NULL) {
+        printed_forget(t, p->a);
+        printed_forget(t, p->b);
+    }
+}
+
 bool printed_since(struct timeline *t, const struct predicate *p, int64_t since_ns)
 {
     int64_t printed_ns = awaited_line_of(t, p)->printed_ns;

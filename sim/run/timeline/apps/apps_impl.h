@@ -22,6 +22,7 @@ struct machine *instance_machine(const struct timeline *t, size_t index);
 /* app_lines.c */
 /* Lets each `printed` in the condition wait for a new line. `p` may be NULL. */
 void printed_reset(struct timeline *t, const struct predicate *p);
+void printed_forget(struct timeline *t, const struct predicate *p);
 bool printed_since(struct timeline *t, const struct predicate *p, int64_t since_ns);
 void printed_note_member(struct timeline *t, const struct member *m, const char *line);
 

@@ -58,6 +58,20 @@ void call_conditions_add(struct timeline *t, const struct predicate *p)
     }
 }
 
+void call_conditions_remove(struct timeline *t, const struct predicate *p)
+{
+    if (p == NULL) {
+        return;
+    }
+    for (size_t i = t->awaited_calls.count; i-- > 0;) {
+        if (t->awaited_calls.items[i].predicate == p) {
+            t->awaited_calls.items[i] = t->awaited_calls.items[--t->awaited_calls.count];
+        }
+    }
+    call_conditions_remove(t, p->a);
+    call_conditions_remove(t, p->b);
+}
+
 bool call_came_since(const struct timeline *t, const struct predicate *p, int64_t since_ns)
 {
     ARRAY_EACH (awaited, t->awaited_calls) {

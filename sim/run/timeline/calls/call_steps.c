@@ -6,6 +6,7 @@
  */
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "call_traps.h"
 #include "calls_impl.h"
@@ -16,6 +17,7 @@
 /* How long a timeline without `until` waits for a call while no other step is due. */
 #define PATIENCE_NS (60 * SEC_NS)
 #define KEY_SHOWN   100
+#define PASSED_MAX  4096
 
 void call_steps_make(struct timeline *t)
 {
@@ -147,6 +149,11 @@ static bool is_meant(const struct timeline *t, const struct call_trap *trap,
 void call_traps_meet(struct call_traps *traps, const struct passing_message *m)
 {
     struct timeline *t = traps->timeline;
+    if (traps->armed.count > 0 && traps->passed.count < PASSED_MAX) {
+        struct passed_message *passed = PUSH(t, traps->passed);
+        *passed = (struct passed_message){journal_now(t->journal), *m};
+        passed->message.call = NULL;
+    }
     for (size_t i = 0; i < traps->armed.count && t->journal->phase != RUN_OVER;) {
         struct call_trap *trap = &traps->armed.items[i++];
         const bool hits_response = call_fault_hits_response(trap->action->fault);
@@ -193,6 +200,39 @@ void call_step_begin(struct timeline *t, size_t index)
         (t->journal->until_ns == INT64_MAX && t->journal->options.console == NULL)) {
         engine_set(t->engine, &st->late,
                    journal_now(t->journal) + (a->within_ns != 0 ? a->within_ns : PATIENCE_NS));
+    }
+}
+
+int64_t call_step_idle_ns(const struct timeline *t, const struct call_action *a, int64_t armed_ns)
+{
+    const struct call_traps *traps = t->call_traps;
+    const int64_t late_ns = a->within_ns != 0 ? armed_ns + a->within_ns : INT64_MAX;
+    struct call_action wider = *a;
+    /* Another instance may have had the role when the call passed. */
+    wider.call.has_from &= a->call.from.kind == WHO_INSTANCE || a->call.from.kind == WHO_APP;
+    const struct call_trap trap = {.action = &wider};
+    for (size_t i = 0; i < traps->passed.count; i++) {
+        const struct passed_message *passed = &traps->passed.items[i];
+        if (i == PASSED_MAX - 1 ||
+            (passed->time_ns >= armed_ns && is_meant(t, &trap, &passed->message))) {
+            return MIN(passed->time_ns, late_ns);
+        }
+    }
+    return late_ns;
+}
+
+void call_step_renew(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    struct buf title = {.mem = t->mem};
+    if (st->record->firings == 0) {
+        return;
+    }
+    st->record->title = scenario_step_title(t->s, index, &title);
+    if (engine_is_set(&st->late)) {
+        engine_set_in_place(t->engine, &st->late,
+                            st->record->fired_ns + t->s->steps[index].action.call.within_ns,
+                            (struct engine_place){st->late.seq, st->late.cause});
     }
 }
 

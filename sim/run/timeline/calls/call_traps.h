@@ -35,12 +35,19 @@ struct passing_message {
     bool is_response;
 };
 
+/* A message that has met armed traps. Its `call` is NULL. */
+struct passed_message {
+    int64_t time_ns;
+    struct passing_message message;
+};
+
 struct call_traps {
     struct call_filter filter;
     struct timeline *timeline;
     ARRAY(struct call_trap) armed; /* the oldest first */
     uint64_t next_serial;
-    struct map open_calls; /* see passing_calls.c */
+    ARRAY(struct passed_message) passed; /* the first PASSED_MAX */
+    struct map open_calls;               /* see passing_calls.c */
 };
 
 /* passing_calls.c */

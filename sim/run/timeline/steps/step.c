@@ -29,11 +29,10 @@ static bool recurs(const struct timeline *t, size_t index)
     return trigger->kind == TRIGGER_EVERY || trigger->each;
 }
 
-static void set_next(struct timeline *t, size_t index)
+static int64_t draw_next_ns(struct timeline *t, size_t index)
 {
     const struct range *every = &t->s->steps[index].trigger.every;
-    int64_t length = rng_range(&t->rng, every->low, every->high);
-    engine_set(t->engine, &t->steps[index].trigger, journal_now(t->journal) + length);
+    return journal_now(t->journal) + rng_range(&t->rng, every->low, every->high);
 }
 
 /* Begins to check the condition of a `when` step. */
@@ -73,7 +72,7 @@ static void on_trigger(struct engine_event *event)
         return;
     }
     if (trigger->kind == TRIGGER_EVERY) {
-        set_next(t, st->index);
+        engine_set(t->engine, &st->trigger, draw_next_ns(t, st->index));
     }
     /* A recurring step does not fire again while its previous firing is still in progress. */
     if (!under_way) {
@@ -346,6 +345,7 @@ void step_init(struct timeline *t, size_t index)
 
 void steps_make(struct timeline *t, size_t room)
 {
+    t->step_room = room;
     t->journal->steps = mem_alloc(t->mem, (room + 1) * sizeof(struct step_record));
     t->steps = mem_alloc(t->mem, (room + 1) * sizeof(t->steps[0]));
     for (size_t i = 0; i < t->s->step_count; i++) {
@@ -367,17 +367,24 @@ uint64_t step_key(struct timeline *t, size_t index)
     return hash64(name, strlen(name), 0);
 }
 
+void step_schedule(struct timeline *t, size_t index)
+{
+    const struct trigger *trigger = &t->s->steps[index].trigger;
+    const struct engine_place place = {t->step_places.seq + index, t->step_places.cause};
+    struct engine_event *event = &t->steps[index].trigger;
+    if (trigger->kind == TRIGGER_AT || (trigger->dated && trigger->point.kind == POINT_ABSOLUTE)) {
+        engine_set_in_place(t->engine, event, t->journal->zero_ns + trigger->point.offset_ns,
+                            place);
+    } else if (trigger->kind == TRIGGER_EVERY) {
+        engine_set_in_place(t->engine, event, draw_next_ns(t, index), place);
+    }
+}
+
 void steps_begin(struct timeline *t)
 {
+    t->step_places = engine_reserve(t->engine, t->step_room);
     for (size_t i = 0; i < t->s->step_count; i++) {
-        const struct trigger *trigger = &t->s->steps[i].trigger;
-        if (trigger->kind == TRIGGER_AT ||
-            (trigger->dated && trigger->point.kind == POINT_ABSOLUTE)) {
-            engine_set(t->engine, &t->steps[i].trigger,
-                       t->journal->zero_ns + trigger->point.offset_ns);
-        } else if (trigger->kind == TRIGGER_EVERY) {
-            set_next(t, i);
-        }
+        step_schedule(t, i);
     }
     t->stated_ns = t->s->until_given ? 0 : scenario_stated_time_ns(t->s);
     t->standstill = (struct engine_event){.run = on_standstill, .kind = ENGINE_STEP};
@@ -388,9 +395,10 @@ void steps_begin(struct timeline *t)
 static void trace_step(struct timeline *t, size_t index)
 {
     struct buf title;
-    /* A step that waits for a command has its row when it hits. Until then, a fork may replace it.
-     */
-    if (!engine_traced(t->engine) || t->s->steps[index].action.kind == ACTION_RUNBOOK) {
+    const enum action_kind kind = t->s->steps[index].action.kind;
+    /* A step that waits for a command or a call has its line when it hits. Until then, a fork may
+     * replace it. */
+    if (!engine_traced(t->engine) || kind == ACTION_RUNBOOK || kind == ACTION_CALL) {
         return;
     }
     buf_init(&title, t->mem);
@@ -517,9 +525,6 @@ void step_pass_over(struct timeline *t, size_t index)
     }
     step_undone(t, index);
 }
-
-/* The default of `within`, unless the timeline ends earlier. */
-#define START_WATCH_NS (5 * SEC_NS)
 
 void step_watch_start(struct timeline *t, size_t index, const struct member *m)
 {

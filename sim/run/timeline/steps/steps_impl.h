@@ -2,9 +2,13 @@
 #ifndef TIMELINE_STEPS_IMPL_H
 #define TIMELINE_STEPS_IMPL_H
 
+#include "base/duration.h"
 #include "timeline/delegates.h"
 #include "timeline/endpoints.h"
 #include "timeline/timeline.h"
+
+/* The default of `within` for what a `start` expects, unless the timeline ends earlier. */
+#define START_WATCH_NS (5 * SEC_NS)
 
 /* random_start.c */
 /* True if the `start` step still makes sense: the member was added and does not run, and may lose
@@ -16,6 +20,8 @@ bool drawn_records_fit(const struct timeline *t, const struct dns_list *dns);
 /* step.c */
 void steps_make(struct timeline *t, size_t room);
 void steps_begin(struct timeline *t);
+/* Sets the trigger of a step that has a time of its own, as the beginning of the timeline does. */
+void step_schedule(struct timeline *t, size_t index);
 /* To be called when a fault that the step began for a limited time has ended. */
 void step_undone(struct timeline *t, size_t index);
 /* Leaves out a step of a recorded run that makes no sense any more, and says so in the output. */

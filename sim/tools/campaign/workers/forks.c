@@ -1,6 +1,6 @@
 /* The checkpoints of a worker. It keeps one for the present group of seeds of each scenario, and
- * one for the present cases of a sweep or of a runbook. Which worker gets a run, and whether it
- * forks, changes no result.
+ * one for the present cases of a sweep or of a runbook; case_forks.c has those of other tables.
+ * Which worker gets a run, and whether it forks, changes no result.
  */
 #include "base/macros.h"
 #include "plan/plan_impl.h"
@@ -50,31 +50,35 @@ static struct job read_job(struct reader *r)
     struct job job = {.what = read_u32(r)};
     job.part = read_u64(r);
     job.seed = read_u64(r);
+    job.shared_ns = (int64_t)read_u64(r);
     return job;
+}
+
+struct job forks_requested_job(struct slice request)
+{
+    struct reader r = reader_of(request);
+    return read_job(&r);
 }
 
 static void adopt_case(struct run *run, struct slice request, void *data)
 {
     const struct campaign *c = data;
-    struct reader r = reader_of(request);
-    run_adopt_case(run, c->parts.items[read_job(&r).part].s);
+    run_adopt_case(run, c->parts.items[forks_requested_job(request).part].s);
 }
 
 static void adopt_runbook_case(struct run *run, struct slice request, void *data)
 {
     const struct campaign *c = data;
-    struct reader r = reader_of(request);
-    run_adopt_runbook_case(run, c->parts.items[read_job(&r).part].s);
+    run_adopt_runbook_case(run, c->parts.items[forks_requested_job(request).part].s);
 }
 
 static void adopt_seed(struct run *run, struct slice request, void *data)
 {
-    struct reader r = reader_of(request);
     (void)data;
-    run_adopt_seed(run, read_job(&r).seed);
+    run_adopt_seed(run, forks_requested_job(request).seed);
 }
 
-static void report(struct run *run, struct slice request, void *data, struct buf *response)
+void forks_report(struct run *run, struct slice request, void *data, struct buf *response)
 {
     struct campaign *c = data;
     struct reader r = reader_of(request);
@@ -84,6 +88,24 @@ static void report(struct run *run, struct slice request, void *data, struct buf
     job_report(c, &job, run, &result);
     write_stored(c, response);
     buf_add_slice(response, buf_slice(&result));
+}
+
+bool forks_ask(const struct campaign *c, struct checkpoint *checkpoint, const struct job *job,
+               struct buf *response)
+{
+    struct buf request = {.mem = response->mem};
+    buf_add_u32(&request, job->what);
+    buf_add_u64(&request, job->part);
+    buf_add_u64(&request, job->seed);
+    buf_add_u64(&request, (uint64_t)job->shared_ns);
+    write_stored(c, &request);
+    return checkpoint_fork(checkpoint, buf_slice(&request), response);
+}
+
+void forks_take(struct campaign *c, struct reader *response, struct buf *out)
+{
+    read_stored(c, response);
+    buf_add_slice(out, read_bytes(response, response->len));
 }
 
 /* Returns NULL if all slots belong to other scenarios. */
@@ -163,8 +185,12 @@ static struct slot *sweep_slot(struct campaign *c, const struct job *job,
     if (!slot->checkpoint.is_open && job->shared_ns >= 0) {
         slot->s = s;
         slot->first_seed = job->seed;
-        open_slot(slot,
-                  &(struct checkpoint_options){s, *options, job->shared_ns, adopt_case, report, c});
+        open_slot(slot, &(struct checkpoint_options){.s = s,
+                                                     .run = *options,
+                                                     .at_ns = job->shared_ns,
+                                                     .adapt = adopt_case,
+                                                     .report = forks_report,
+                                                     .data = c});
     }
     return slot->checkpoint.is_open ? slot : NULL;
 }
@@ -179,9 +205,12 @@ static struct slot *runbook_slot(struct campaign *c, const struct job *job,
     }
     if (slot->checkpoint.pid == 0 && job->shared_ns > slot->checkpoint.at_ns &&
         c->forks->runbook_openings++ < RUNBOOK_OPENINGS_MAX) {
-        open_slot(slot,
-                  &(struct checkpoint_options){c->parts.items[job->part].s, *options,
-                                               job->shared_ns, adopt_runbook_case, report, c});
+        open_slot(slot, &(struct checkpoint_options){.s = c->parts.items[job->part].s,
+                                                     .run = *options,
+                                                     .at_ns = job->shared_ns,
+                                                     .adapt = adopt_runbook_case,
+                                                     .report = forks_report,
+                                                     .data = c});
     }
     slot->checkpoint.at_ns = job->shared_ns;
     return slot;
@@ -203,8 +232,12 @@ static struct slot *group_slot(struct campaign *c, const struct job *job,
     uint64_t left_in_group = s->checkpoint.seeds - 1 - (job->seed - slot->first_seed);
     uint64_t later_runs = MIN(left_in_group, c->options.seed_last - job->seed);
     if (!slot->checkpoint.is_open && later_runs >= c->options.jobs * c->options.shards) {
-        open_slot(slot, &(struct checkpoint_options){s, *options, s->checkpoint.at_ns, adopt_seed,
-                                                     report, c});
+        open_slot(slot, &(struct checkpoint_options){.s = s,
+                                                     .run = *options,
+                                                     .at_ns = s->checkpoint.at_ns,
+                                                     .adapt = adopt_seed,
+                                                     .report = forks_report,
+                                                     .data = c});
     }
     return slot;
 }
@@ -212,6 +245,9 @@ static struct slot *group_slot(struct campaign *c, const struct job *job,
 bool forks_run(struct campaign *c, const struct job *job, struct run_options *options,
                struct buf *out)
 {
+    if (c->tabled.count > 0 && !is_runbook_table(c)) {
+        return case_forks_run(c, job, options, out);
+    }
     if (c->forks == NULL) {
         c->forks = mem_zalloc(c->mem, 1, sizeof(*c->forks));
     }
@@ -221,18 +257,12 @@ bool forks_run(struct campaign *c, const struct job *job, struct run_options *op
     if (slot == NULL) {
         return false;
     }
-    struct buf request = {.mem = out->mem};
     struct buf response = {.mem = out->mem};
-    buf_add_u32(&request, job->what);
-    buf_add_u64(&request, job->part);
-    buf_add_u64(&request, job->seed);
-    write_stored(c, &request);
-    if (!checkpoint_fork(&slot->checkpoint, buf_slice(&request), &response)) {
+    if (!forks_ask(c, &slot->checkpoint, job, &response)) {
         return false;
     }
     struct reader r = reader_of(buf_slice(&response));
-    read_stored(c, &r);
-    buf_add_slice(out, read_bytes(&r, r.len));
+    forks_take(c, &r, out);
     options->record = slot->has_record;
     return true;
 }
@@ -240,6 +270,7 @@ bool forks_run(struct campaign *c, const struct job *job, struct run_options *op
 void forks_close(void *campaign)
 {
     struct campaign *c = campaign;
+    case_forks_close(c);
     if (c->forks == NULL) {
         return;
     }

@@ -65,6 +65,7 @@ static void run_once(struct campaign *c, const struct job *job, struct run_optio
         struct run *run = run_new(c->parts.items[job->part].s, options);
         run_go(run);
         job_report(c, job, run, out);
+        case_forks_learn(c, job, run);
         run_free(run);
     }
     buf_add_u8(out, is_forked);

@@ -13,6 +13,22 @@ int64_t forks_shared_ns(const struct campaign *c, uint64_t number);
 bool forks_run(struct campaign *c, const struct job *job, struct run_options *options,
                struct buf *out);
 void forks_close(void *campaign);
+/* The messages between a worker and a checkpoint. A fork responds with forks_report, from which
+ * forks_take appends the job's answer to `out`. */
+struct checkpoint;
+bool forks_ask(const struct campaign *c, struct checkpoint *checkpoint, const struct job *job,
+               struct buf *response);
+struct job forks_requested_job(struct slice request);
+void forks_report(struct run *run, struct slice request, void *data, struct buf *response);
+void forks_take(struct campaign *c, struct reader *response, struct buf *out);
+
+/* case_forks.c */
+/* Like forks_run, for a case of `--each-call`. */
+bool case_forks_run(struct campaign *c, const struct job *job, const struct run_options *options,
+                    struct buf *out);
+/* To be called with each run that the worker has done alone. */
+void case_forks_learn(struct campaign *c, const struct job *job, const struct run *run);
+void case_forks_close(struct campaign *c);
 
 /* worker.c: the pool_work of a campaign. */
 void worker_work(void *ctx, const struct pool_job *given, struct buf *out);

@@ -17,6 +17,11 @@ struct checkpoint_options {
     void (*adapt)(struct run *run, struct slice request, void *data);
     void (*report)(struct run *run, struct slice request, void *data, struct buf *response);
     void *data;
+    /* Called at the checkpoint. After false, the request is refused, and the checkpoint waits for
+     * the next one. NULL: it accepts all. */
+    bool (*accepts)(const struct run *run, struct slice request, void *data);
+    /* It fails if a fork would take longer than the run up to it, except with QUORATE_NO_FORK=0. */
+    bool has_to_pay;
 };
 
 /* Zero-initialised, it is closed. */
@@ -35,7 +40,15 @@ void checkpoint_open(struct checkpoint *checkpoint, const struct checkpoint_opti
 bool checkpoint_fork(struct checkpoint *checkpoint, struct slice request, struct buf *response);
 void checkpoint_close(struct checkpoint *checkpoint);
 
+/* Returns the time of the timeline before which this run, which may have finished, is also the run
+ * of the other scenario with the same seed; negative if they may differ from the start. */
+int64_t run_shared_ns(const struct run *run, const struct scenario *other);
+/* For `accepts`: true if the scenarios differ only in what has had no effect yet. */
+bool run_can_adopt(const struct run *run, const struct scenario *other);
+
 /* For `adapt`. */
+/* Makes it the run of a scenario that run_can_adopt accepts, which must outlive the run. */
+void run_adopt(struct run *run, const struct scenario *other);
 /* Makes it the run of another seed of its group, at the scenario's `checkpoint`. */
 void run_adopt_seed(struct run *run, uint64_t seed);
 /* Makes it the run of another case, which differs only in `nth` of scenario_swept_step. If that

@@ -5,6 +5,7 @@
 
 #include "cluster/cluster.h"
 #include "ctl/ctl.h"
+#include "engine/places.h"
 #include "journal/journal.h"
 
 struct app_checks;
@@ -194,8 +195,10 @@ struct timeline {
     ARRAY(struct client_fault) client_faults;   /* see network.c */
     ARRAY(struct link_surprise) link_surprises; /* see link_warnings.c */
     struct engine_event boot_event;
-    struct engine_event standstill; /* when a timeline without `until` gives up its steps */
-    int64_t stated_ns;              /* scenario_stated_time_ns, for such a timeline */
+    struct engine_event standstill;  /* when a timeline without `until` gives up its steps */
+    int64_t stated_ns;               /* scenario_stated_time_ns, for such a timeline */
+    size_t step_room;                /* of `steps` and journal.steps */
+    struct engine_place step_places; /* of the first step's trigger, if the start sets it */
     struct engine_event learner_event;
     size_t learner_tries;
     /* set for the time at which a `stable` condition may become true */

@@ -19,6 +19,8 @@ struct native_checkpoint;
 /* To be called between two events, in a process with one world. Returns NULL if a fork would not be
  * an exact copy. `mem` is a pool. */
 struct native_checkpoint *native_checkpoint_take(struct mem *mem);
+/* True if this process and its programs have used more CPU time than a fork of them takes. */
+bool native_checkpoint_pays(void);
 
 enum native_fork {
     NATIVE_FORK_INSIDE, /* this is the fork, which has to end with _exit */

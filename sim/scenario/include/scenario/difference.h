@@ -1,0 +1,17 @@
+/* Compares two scenarios, as they are written. */
+#ifndef SCENARIO_DIFFERENCE_H
+#define SCENARIO_DIFFERENCE_H
+
+#include "scenario/scenario.h"
+
+/* True if they differ at most in their names, their steps, the time of `until`, the intervals of
+ * expectations, and the keys `restart-during-start` and `final-outage` of applications. */
+bool scenario_has_same_setup(const struct scenario *a, const struct scenario *b);
+/* Returns the first index from `from` on at which they have different steps, or only one has a
+ * step; SIZE_MAX: there is none. A step in another line of the file is different too. */
+size_t scenario_next_different_step(const struct scenario *a, const struct scenario *b,
+                                    size_t from);
+/* True if both count from the same time or step, and fire without a condition. */
+bool triggers_fire_together(const struct trigger *a, const struct trigger *b);
+
+#endif

@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "host/shared_port.h"
 #include "impl.h"
+#include "net/shared_port.h"
 
 struct arrival {
     struct channel *channel;
@@ -311,14 +313,15 @@ static void on_incoming(void *owner, struct net_end *end, bool is_link)
 
 static const struct net_listener_events listener_events = {on_incoming};
 
-int sim_listen(struct env *env, struct env_listener *handle, const char *host, uint16_t port)
+static int open_listener(struct env *env, struct env_listener *handle, const char *host,
+                         uint16_t port, typeof(net_listen) *listen)
 {
     struct process *process = env_enter(env);
     struct listener *listener = mem_zalloc(process->world->mem, 1, sizeof(*listener));
     bool any = strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-    int rc = net_listen(process->world->net, process->host->machine, process->node->number,
-                        any ? "" : host, port, handle->links, &listener_events, listener,
-                        &listener->net);
+    int rc =
+        listen(process->world->net, process->host->machine, process->node->number, any ? "" : host,
+               port, handle->links, &listener_events, listener, &listener->net);
     if (rc != 0) {
         mem_free(process->world->mem, listener);
         return rc;
@@ -328,6 +331,17 @@ int sim_listen(struct env *env, struct env_listener *handle, const char *host, u
     handle->impl = listener;
     list_push_back(&process->listeners, &listener->link);
     return 0;
+}
+
+int sim_listen(struct env *env, struct env_listener *handle, const char *host, uint16_t port)
+{
+    return open_listener(env, handle, host, port, net_listen);
+}
+
+int node_listen_shared(struct env *env, struct env_listener *handle, const char *host,
+                       uint16_t port)
+{
+    return open_listener(env, handle, host, port, net_listen_shared);
 }
 
 static void listener_closed_call(struct process *process, void *ctx)

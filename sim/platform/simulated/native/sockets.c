@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/turn.h"
+#include "host/shared_port.h"
 #include "net/translation.h"
 #include "socket.h"
 
@@ -62,7 +63,8 @@ static void on_listener_closed(struct env_listener *handle)
     mem_free(listener->native->env->mem, listener);
 }
 
-/* Returns 0 or a negative errno. */
+/* Returns 0 or a negative errno. The stub has checked that the program's other sockets allow the
+ * port, because only it knows their options. */
 static int open_listener(struct native *native, int64_t id, uint32_t address, uint16_t port)
 {
     char name[ENV_ADDRESS_MAX];
@@ -75,7 +77,7 @@ static int open_listener(struct native *native, int64_t id, uint32_t address, ui
         .handle = {.incoming = on_incoming, .closed = on_listener_closed, .data = listener}};
     list_init(&listener->waiting);
     address_name(native, address, name);
-    int rc = env_listen(native->env, &listener->handle, name, port);
+    int rc = node_listen_shared(native->env, &listener->handle, name, port);
     if (rc != 0) {
         on_listener_closed(&listener->handle);
         return rc == ERR_ADDR_IN_USE ? -EADDRINUSE : -EADDRNOTAVAIL;

@@ -13,6 +13,7 @@
 #include "base/fmt.h"
 #include "base/text.h"
 #include "impl.h"
+#include "net/shared_port.h"
 
 #define SYN_ACK_RETRIES 5 /* net.ipv4.tcp_synack_retries */
 
@@ -278,9 +279,9 @@ static bool listens(const struct net_listener *listener, const char *name, uint1
            (listener->name[0] == '\0' || name[0] == '\0' || strcmp(listener->name, name) == 0);
 }
 
-int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *name, uint16_t port,
-               bool links, const struct net_listener_events *events, void *owner,
-               struct net_listener **result)
+static int add_listener(struct net *net, uint32_t machine, uint32_t node, const char *name,
+                        uint16_t port, bool links, const struct net_listener_events *events,
+                        void *owner, bool shares, struct net_listener **result)
 {
     if (name[0] != '\0' && net_resolve(net, name) != machine) {
         return ERR_ADDR_INVALID;
@@ -288,7 +289,9 @@ int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *nam
     name = net_without_alias(net, name);
     struct list *listeners = &net->machines[machine].listeners;
     list_each (it, listeners) {
-        if (listens(container_of(it, struct net_listener, link), name, port)) {
+        const struct net_listener *other = container_of(it, struct net_listener, link);
+        bool may_overlap = shares && other->node == node && strcmp(other->name, name) != 0;
+        if (listens(other, name, port) && !may_overlap) {
             return ERR_ADDR_IN_USE;
         }
     }
@@ -305,6 +308,20 @@ int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *nam
     list_push_back(listeners, &listener->link);
     *result = listener;
     return 0;
+}
+
+int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *name, uint16_t port,
+               bool links, const struct net_listener_events *events, void *owner,
+               struct net_listener **result)
+{
+    return add_listener(net, machine, node, name, port, links, events, owner, false, result);
+}
+
+int net_listen_shared(struct net *net, uint32_t machine, uint32_t node, const char *name,
+                      uint16_t port, bool links, const struct net_listener_events *events,
+                      void *owner, struct net_listener **result)
+{
+    return add_listener(net, machine, node, name, port, links, events, owner, true, result);
 }
 
 /* Resets a connection that the listening program has not accepted. */
@@ -412,15 +429,20 @@ size_t net_listener_count(struct net *net, uint32_t machine, uint32_t node)
     return count;
 }
 
+/* Prefers the listener for the connection's name to the one for all names, as Linux does. */
 static struct net_listener *find_listener(struct net *net, const struct conn *conn)
 {
+    struct net_listener *wildcard = NULL;
     list_each (it, &net->machines[conn->end[1].machine].listeners) {
         struct net_listener *listener = container_of(it, struct net_listener, link);
         if (listens(listener, conn->name, conn->port) && (listener->links || !conn->is_link)) {
-            return listener;
+            if (listener->name[0] != '\0') {
+                return listener;
+            }
+            wildcard = listener;
         }
     }
-    return NULL;
+    return wildcard;
 }
 
 static void syn_later(struct conn *conn, int64_t at_ns);

@@ -178,6 +178,20 @@ static void test_port_is_free_after_a_minute_or_a_power_failure(void **state)
     fixture_fini(&f);
 }
 
+static void test_other_host_reaches_the_most_specific_listener(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *server = start_guest(&f, f.hosts[1], ONLY "share_port");
+    run_for(&f, SEC_NS);
+    struct node *client = start_guest(&f, f.hosts[0], ONLY "dial_twice");
+    run_for(&f, 5 * SEC_NS);
+    assert_printed(server, "own address, then wildcard\n");
+    assert_printed(client, "");
+    fixture_fini(&f);
+}
+
 static void assert_after_jump(int64_t jump_ns, const char *text)
 {
     struct fixture f;
@@ -393,6 +407,7 @@ int main(void)
         cmocka_unit_test(test_application_gets_its_datagrams_while_an_older_tool_runs),
         cmocka_unit_test(test_bytes_stay_unacknowledged_in_a_cut),
         cmocka_unit_test(test_port_is_free_after_a_minute_or_a_power_failure),
+        cmocka_unit_test(test_other_host_reaches_the_most_specific_listener),
         cmocka_unit_test(test_absolute_waits_follow_the_wall_clock),
         cmocka_unit_test(test_unsynced_stores_survive_a_crash_but_no_power_failure),
         cmocka_unit_test(test_faults_of_the_disk_hit_sync_and_fallocate),

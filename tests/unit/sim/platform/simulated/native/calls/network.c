@@ -1,4 +1,4 @@
-/* TCP, UDP, epoll and network interfaces. Only the loopback address is used. */
+/* TCP, UDP, epoll and network interfaces. Only the loopback interface is used. */
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -159,6 +159,72 @@ CASE(shared_port)
     SHOW(listen(listener, 1));
     close(first);
     join();
+}
+
+/* Returns a socket that is not bound yet, and that no other machine can reach. */
+static int on_loopback(int option)
+{
+    int fd = MUST(socket(AF_INET, SOCK_STREAM, 0));
+    DO(setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, "lo", 2));
+    DO(option != 0 ? set_option(fd, SOL_SOCKET, option, 1) : 0);
+    return fd;
+}
+
+/* Uses the port of `at`. If that is 0, it takes a free one, which `at` then names. */
+static int listen_at(int fd, uint32_t address)
+{
+    at.sin_family = AF_INET;
+    at.sin_addr.s_addr = htonl(address);
+    if (bind(fd, AT) != 0 || listen(fd, 5) != 0) {
+        return -1;
+    }
+    return getsockname(fd, (struct sockaddr *)&at, &(socklen_t){sizeof(at)});
+}
+
+/* Connects to the address, and returns the index of the listener that gets the connection. */
+static int receiver(struct pollfd listeners[2], uint32_t address)
+{
+    at.sin_addr.s_addr = htonl(address);
+    if (connect(MUST(socket(AF_INET, SOCK_STREAM, 0)), AT) != 0) {
+        return -1;
+    }
+    DO(poll(listeners, 2, -1));
+    int index = listeners[0].revents != 0 ? 0 : 1;
+    DO(accept(listeners[index].fd, NULL, NULL));
+    return index;
+}
+
+static const uint32_t overlapping[2] = {INADDR_LOOPBACK, INADDR_ANY};
+
+CASE(most_specific_listener_gets_the_connection)
+{
+    for (int first = 0; first < 2; first++) {
+        for (int closed = 0; closed < 2; closed++) {
+            struct pollfd both[2] = {{.fd = on_loopback(SO_REUSEPORT), .events = POLLIN},
+                                     {.fd = on_loopback(SO_REUSEPORT), .events = POLLIN}};
+            at.sin_port = 0;
+            DO(listen_at(both[first].fd, overlapping[first]));
+            DO(listen_at(both[1 - first].fd, overlapping[1 - first]));
+            SHOW(receiver(both, INADDR_LOOPBACK));
+            SHOW(receiver(both, INADDR_LOOPBACK + 1));
+            close(both[closed].fd);
+            both[closed].fd = -1;
+            SHOW(receiver(both, INADDR_LOOPBACK));
+            SHOW(receiver(both, INADDR_LOOPBACK + 1));
+        }
+    }
+}
+
+CASE(listeners_overlap_only_if_both_reuse_the_port)
+{
+    const int options[] = {0, SO_REUSEADDR, SO_REUSEPORT};
+    for (int first = 0; first < 2; first++) {
+        for (int i = 0; i < 9; i++) {
+            at.sin_port = 0;
+            DO(listen_at(on_loopback(options[i / 3]), overlapping[first]));
+            SHOW(listen_at(on_loopback(options[i % 3]), overlapping[1 - first]));
+        }
+    }
 }
 
 CASE(port_waits_after_its_server_has_closed)

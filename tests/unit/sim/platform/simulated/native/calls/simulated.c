@@ -57,6 +57,36 @@ SIMULATED(take_port)
     let_others_wait();
 }
 
+static int sharing_listener(uint32_t address)
+{
+    const struct sockaddr_in at = {
+        .sin_family = AF_INET, .sin_port = htons(80), .sin_addr = {htonl(address)}};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    DO(set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1));
+    DO(bind(fd, (const struct sockaddr *)&at, sizeof(at)));
+    must("listen", listen(fd, 1));
+    return fd;
+}
+
+SIMULATED(share_port)
+{
+    int wildcard = sharing_listener(INADDR_ANY);
+    int own = sharing_listener(0x0a000002);
+    (void)sharing_listener(INADDR_LOOPBACK);
+    DO(accept(own, NULL, NULL));
+    close(own);
+    DO(accept(wildcard, NULL, NULL));
+    puts("own address, then wildcard");
+}
+
+SIMULATED(dial_twice)
+{
+    for (int i = 0; i < 2; i++) {
+        DO(connect(socket(AF_INET, SOCK_STREAM, 0), AT));
+        sleep(1);
+    }
+}
+
 static int connected(int name, int value)
 {
     int fd = socket(AF_INET, SOCK_STREAM, 0);

@@ -88,6 +88,7 @@ void print_applications(const struct journal *journal, bool story, struct buf *o
         dropped = dropped || v->lines > INSTANCE_LINES_KEPT;
     }
     if (journal->instance_count > 0) {
+        print_canaries(journal, out);
         print_calls(journal, out);
     }
     if (journal->app_history != NULL) {

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "journal/accepted.h"
+#include "journal/canary.h"
 #include "journal/holdings.h"
 #include "journal/known.h"
 #include "journal/rule_results.h"
@@ -356,6 +357,18 @@ static void add_patterns(struct listing *l, const struct app_spec *app)
     }
 }
 
+static void add_canaries(struct listing *l)
+{
+    const struct scenario *s = l->journal->s;
+    for (size_t i = 0; i < s->instance_count; i++) {
+        const struct instance_view *view = &l->journal->instances[i];
+        if (view->canary != NULL && view->canary->state == CANARY_SUCCEEDS) {
+            note(l, LINE_MET, s->apps[s->instances[i].app].at,
+                 text_printf(l->mem, "the canary succeeds at %s at the end", view->name));
+        }
+    }
+}
+
 static void add_holdings(struct listing *l)
 {
     ARRAY_EACH (item, l->journal->holding_checks) {
@@ -487,6 +500,7 @@ void checklist_add(const struct journal *journal, const struct failure *first,
     for (size_t i = 0; i < journal->s->app_count && journal->instance_count > 0; i++) {
         add_patterns(&l, &journal->s->apps[i]);
     }
+    add_canaries(&l);
     add_holdings(&l);
     sort_stable(l.checks.items, l.checks.count, sizeof(l.checks.items[0]), by_place, NULL, l.mem);
     ARRAY_EACH (check, l.checks) {

@@ -48,6 +48,10 @@ void json_goals(const struct journal *journal, struct json *j);
 /* holdings.c */
 void print_holdings(const struct journal *journal, struct buf *out);
 void json_holdings(const struct journal *journal, struct json *j);
+
+/* canaries.c */
+void print_canaries(const struct journal *journal, struct buf *out);
+void json_canaries(const struct journal *journal, struct json *j);
 /* Adds keys to an open object. */
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number);
 

@@ -123,6 +123,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_outcome(journal, &j);
     json_figures(journal, &j);
     json_goals(journal, &j);
+    json_canaries(journal, &j);
     json_holdings(journal, &j);
     json_shares(&sum, &j);
     json_caveats(journal, &j);

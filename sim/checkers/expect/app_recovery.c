@@ -87,6 +87,7 @@ void check_application_recovery(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct scenario *s = journal->s;
+    check_application_canaries(journal);
     check_application_holdings(journal);
     for (size_t i = 0; i < s->instance_count; i++) {
         if (journal->instances[i].recovery.state != APP_NOT_CUT_OFF &&

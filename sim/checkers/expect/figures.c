@@ -302,7 +302,10 @@ static void check_other_calls(struct figure_checking *j, const struct figure_exp
                               size_t group)
 {
     const bool has_figure = figures_find(&j->figures, e->kind, group) != NULL;
-    const struct instance_view *unseen = app_unseen_instance(j->journal, group, has_figure);
+    /* A canary gives longest-unserved a value even if no call is known. */
+    const bool has_calls = figures_find(&j->figures, FIGURE_CALLS_SERVED, group) != NULL;
+    const struct instance_view *unseen =
+        app_unseen_instance(j->journal, group, has_figure && has_calls);
     if (unseen != NULL) {
         struct buf text = {.mem = j->journal->mem};
         begin_text(j, subject_of(j->journal, e->kind, group), &text);

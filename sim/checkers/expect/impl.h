@@ -77,6 +77,9 @@ void check_load_groups(struct journal *journal);
 /* app_holdings.c */
 void check_application_holdings(struct journal *journal);
 
+/* app_canaries.c */
+void check_application_canaries(struct journal *journal);
+
 /* app_leaders.c */
 /* Fails the run if two instances have led at once, and no expectation is about that. */
 void check_single_leaders(struct journal *journal);

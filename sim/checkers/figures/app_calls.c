@@ -113,9 +113,9 @@ uint64_t app_instances_behind(const struct measuring *m, const struct figure *fi
 }
 
 /* With `has_rest`, the upper bound includes the rest of a wait that outlasts the timeline. */
-static struct bounds longest_unserved(const struct measuring *m, struct instances all,
-                                      bool has_rest)
+static struct bounds longest_unserved(const struct measuring *m, size_t group, bool has_rest)
 {
+    const struct instances all = instances_of(m->journal, group);
     struct intervals periods = serving_periods(m);
     struct bounds longest = {0};
     ARRAY_EACH (view, all) {
@@ -130,6 +130,7 @@ static struct bounds longest_unserved(const struct measuring *m, struct instance
         app_add_last_unserved(&periods.items[periods.count - 1], &all.items[i].requests, &longest);
     }
     mem_free(m->journal->mem, periods.items);
+    canary_add_unserved(m, group, has_rest, &longest);
     return longest;
 }
 
@@ -137,7 +138,7 @@ int64_t app_most_unserved_ns(const struct journal *journal, size_t group)
 {
     const struct measuring whole = {
         .journal = journal, .from_ns = journal->zero_ns, .to_ns = journal->end_ns};
-    return longest_unserved(&whole, instances_of(journal, group), false).upper;
+    return longest_unserved(&whole, group, false).upper;
 }
 
 /* What the instances of an application have done within an interval. */
@@ -210,19 +211,20 @@ void measure_app_calls(struct measuring *m, size_t group)
 {
     const struct instances all = instances_of(m->journal, group);
     struct call_counts counts = {0};
-    if (all.count == 0) {
+    if (all.count == 0 && !group_has_canary(m->journal, group)) {
         return;
     }
     ARRAY_EACH (view, all) {
         count_calls(m, &view->requests, &counts);
     }
-    for (enum figure_kind kind = FIGURE_CALLS_SERVED; kind <= FIGURE_CANCELED_WATCHES; kind++) {
+    for (enum figure_kind kind = FIGURE_CALLS_SERVED;
+         kind <= FIGURE_CANCELED_WATCHES && all.count > 0; kind++) {
         const struct bounds bounds = bounds_of(&counts, kind);
         if (counts.sent > 0 || (kind != FIGURE_CALLS_FAILED && kind != FIGURE_CALLS_REJECTED)) {
             figure_add_bounded(m, kind, group, bounds.lower, bounds);
         }
     }
-    const struct bounds unserved = longest_unserved(m, all, true);
+    const struct bounds unserved = longest_unserved(m, group, true);
     figure_add_bounded(m, FIGURE_UNSERVED, group, unserved.lower, unserved);
 }
 

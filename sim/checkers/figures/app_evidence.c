@@ -123,4 +123,5 @@ void figures_explain_calls(const struct journal *journal, const struct figure *f
     if (lines.count > LINES_SHOWN) {
         buf_add_str(out, "; and others");
     }
+    canary_explain(&m, figure, origin, out);
 }

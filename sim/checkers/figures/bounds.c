@@ -70,6 +70,10 @@ const char *figure_explain_bounds(const struct figure *figure, struct buf *out)
         {UNSEEN_IN_FLIGHT, "some requests or events were still in flight", WAIT_LONGER},
         {UNSEEN_BACKOFF, "after a failed attempt, an instance may have waited in its back-off",
          NULL},
+        {UNSEEN_CANARY,
+         "an outage began or ended between two tries of the canary, or a fault came "
+         "before its first success",
+         NULL},
         {UNSEEN_CALLS, "an instance could not connect, so calls may have failed unsent", NULL},
         {UNSEEN_TRAFFIC, "a connection could not be read", NULL},
         {UNSEEN_BUCKET, "the percentile lies beyond the last bucket of the histogram", NULL},

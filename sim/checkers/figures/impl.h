@@ -212,6 +212,15 @@ uint64_t app_instances_behind(const struct measuring *m, const struct figure *fi
  * keeps them, if a safety rule was broken or no call of an application is known to be served. */
 bool keep_harms_of_applications(const struct figures *figures, struct run_outcome *o);
 
+/* canary_outages.c */
+bool group_has_canary(const struct journal *journal, size_t group);
+/* Raises the bounds of the group's longest-unserved to those of its canary, if it has one. With
+ * `has_rest`, the upper bound includes the rest of an outage that outlasts the timeline. */
+void canary_add_unserved(const struct measuring *m, size_t group, bool has_rest, struct bounds *b);
+/* Appends the failure of the canary, if that has given the figure its value. */
+void canary_explain(const struct measuring *m, const struct figure *figure,
+                    struct failure_origin *origin, struct buf *out);
+
 /* leadership.c */
 /* From `time_ns` on, this member leads a quorum; SIZE_MAX: none does. */
 struct reign {

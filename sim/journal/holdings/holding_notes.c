@@ -427,7 +427,7 @@ static bool has_any_check(const struct journal *journal)
         const struct app_spec *app = &journal->s->apps[journal->s->instances[i].app];
         has_check |= app->checks[APP_NEVER].count > 0 || app->checks[APP_FINALLY].count > 0 ||
                      app->patterns[SIGN_LEADS] != NULL || journal->instances[i].calls > 0 ||
-                     journal->instances[i].wrote_assertions;
+                     journal->instances[i].wrote_assertions || journal->instances[i].canary != NULL;
     }
     return has_check;
 }

@@ -1,6 +1,7 @@
 /* The last phases of a run with applications. */
 #include "base/duration.h"
 #include "holdings.h"
+#include "timeline/canaries.h"
 #include "timeline/instances.h"
 
 #define LOOK_AGAIN_NS (500 * MS_NS)
@@ -35,6 +36,7 @@ static void await_finally(const struct phase_host *host)
 
 void phase_find_cut_off_instances(const struct phase_host *host)
 {
+    canaries_end(host->timeline);
     if (applications_go_on(host->timeline)) {
         holdings_plan(host->timeline);
         recoveries_plan(host->timeline);
@@ -59,6 +61,17 @@ static void await_recoveries(const struct phase_host *host)
     }
 }
 
+static void await_canaries(const struct phase_host *host, bool follows_final_outage)
+{
+    struct timeline *t = host->timeline;
+    if (applications_go_on(t)) {
+        canaries_begin_check(t, follows_final_outage);
+    }
+    while (applications_go_on(t) && canaries_are_pending(t)) {
+        wait_until(host, journal_now(t->journal) + LOOK_AGAIN_NS);
+    }
+}
+
 void phase_finish_applications(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
@@ -78,7 +91,13 @@ void phase_finish_applications(const struct phase_host *host)
         wait_until(host, journal_observed_ns(journal) + wait_ns);
     }
     application_end(t);
+    /* A final outage can break a service, but it can also wake one that the faults have broken. */
+    await_canaries(host, false);
+    const size_t fault_count = journal->faults.count;
     await_recoveries(host);
+    if (journal->faults.count > fault_count) {
+        await_canaries(host, true);
+    }
     wait_ns = applications_go_on(t) ? takeovers_await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_now(journal) + wait_ns);

@@ -9,6 +9,7 @@
 #include "network/network_impl.h"
 #include "steps/steps_impl.h"
 #include "timeline/adoption.h"
+#include "timeline/canaries.h"
 #include "warm_up/warm_up_impl.h"
 
 struct timeline *timeline_new(struct journal *journal, struct platform *platform,
@@ -40,6 +41,7 @@ struct timeline *timeline_new(struct journal *journal, struct platform *platform
     reaches_make(t);
     foreign_make(t);
     sites_make(t);
+    canaries_make(t);
     t->asks_disks = predicates_ask_disks(t);
     journal->client_count = t->probe_count + t->clients.count;
     return t;

@@ -1,6 +1,7 @@
 /* The programs that the command line gives to the applications of scenarios. */
 #include "base/array.h"
 #include "base/text.h"
+#include "scenario/canary.h"
 #include "scenario/holdings.h"
 #include "scenario/runbook_effect.h"
 
@@ -34,6 +35,7 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
 {
     struct position at = {0};
     size_t count = holdings_check_options(commands, s, &at, out);
+    count += canaries_check_options(commands, s, &at, out);
     size_t index = 0;
     const char *refusal = runbook_effect_refusal(commands, s, out->mem, &index);
     if (refusal != NULL) {

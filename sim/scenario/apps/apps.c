@@ -181,6 +181,9 @@ static const struct key_rule app_keys[] = {
     {"final-outage", IN(struct app_spec, has_final_outage), "bool",
      "Ends the run with an outage that takes from the instances what `holds` or --holds declares, "
      "and checks it again; default: false"},
+    {"sparse-canary", IN(struct app_spec, has_sparse_canary), "bool",
+     "Runs a command of --canary only where the verdict needs it, as --each-call does; default: "
+     "false"},
     {"never", read_never, "texts", "Regexes for output lines that fail the run"},
     {"sometimes", read_sometimes, "texts",
      "Regexes that must match an output line in at least one run of a campaign"},
@@ -188,7 +191,7 @@ static const struct key_rule app_keys[] = {
      "Regexes that each instance's output must match after the cluster has recovered"},
     {"recovery-check", IN(struct app_spec, checks_recovery), "bool",
      "Requires an instance that a fault has cut off to be served or to hold a watch again, unless "
-     "`finally` checks it; default: true"},
+     "`finally` or --canary checks it; default: true"},
     {"history", IN(struct app_spec, history), "bool",
      "Requires the application to record its calls in QUORATE_HISTORY; default: false"},
     {"endpoints", read_later, "texts | {texts}",

@@ -221,6 +221,16 @@ static const struct run_input rows[] = {
      .trust = TRUSTED_ALWAYS,
      .help = "false: run as with `restartable: false` for each application, so that random faults "
              "and --each-call never kill it"},
+    {.option = "--canary",
+     .placeholder = "[NAME=]REQUEST",
+     .type = RUN_INPUT_LIST,
+     .at = AT(apps.canaries),
+     .group = RUN_INPUTS_APPS,
+     .key = "canary_list",
+     .is_pair = true,
+     .help = "ask each instance what its users would ask, which has to succeed before and after "
+             "the faults: :PORT/PATH for an HTTP GET, or a shell command that finds the instance "
+             "at $QUORATE_HOST. With NAME.any= one instance is enough (not on real processes)"},
     {.option = "--effect",
      .placeholder = "NAME=VALUE",
      .type = RUN_INPUT_LIST,

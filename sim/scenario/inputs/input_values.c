@@ -3,6 +3,7 @@
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/text.h"
+#include "scenario/canary.h"
 #include "scenario/inputs.h"
 
 bool run_input_is_list(const struct run_input *row)
@@ -104,7 +105,10 @@ struct run_input_value run_input_value_of(const struct run_input *row, const cha
                                           struct mem *mem)
 {
     const size_t len = strcspn(text, row->type == RUN_INPUT_IMAGES ? "=/" : "=");
-    if (row->is_pair && text[len] == '=') {
+    struct canary canary;
+    const bool lacks_name =
+        row == run_input_named("--canary") && canary_parse(text, &canary) && canary.name.len == 0;
+    if (row->is_pair && text[len] == '=' && !lacks_name) {
         return (struct run_input_value){row, mem_strdup(mem, text, len), text + len + 1};
     }
     return (struct run_input_value){row, NULL, row->type == RUN_INPUT_SWITCH ? NULL : text};

@@ -8,12 +8,14 @@
 static const char *const input_names[NEEDED_INPUTS] = {[NEEDED_COMMAND] = "command",
                                                        [NEEDED_START_COMMAND] = "start-command",
                                                        [NEEDED_TLS] = "tls",
-                                                       [NEEDED_HOLDS] = "holds"};
+                                                       [NEEDED_HOLDS] = "holds",
+                                                       [NEEDED_CANARY] = "canary"};
 static const char *const input_options[NEEDED_INPUTS] = {
     [NEEDED_COMMAND] = "a command after `--`",
     [NEEDED_START_COMMAND] = "--start-command (or --manifest or --render)",
     [NEEDED_TLS] = "--tls",
-    [NEEDED_HOLDS] = "--holds"};
+    [NEEDED_HOLDS] = "--holds",
+    [NEEDED_CANARY] = "--canary"};
 
 /* Returns the set of the names that a word or a list has. */
 static unsigned read_set(struct parser *p, const struct tree *t, const char *what,
@@ -120,7 +122,8 @@ static struct needs needs_of_run(const struct target *target, const struct app_c
     const bool has[NEEDED_INPUTS] = {[NEEDED_COMMAND] = app_commands_has_single(apps),
                                      [NEEDED_START_COMMAND] = members_are_pods(&apps->member),
                                      [NEEDED_TLS] = target != NULL && target->tls,
-                                     [NEEDED_HOLDS] = apps->holds.count > 0};
+                                     [NEEDED_HOLDS] = apps->holds.count > 0,
+                                     [NEEDED_CANARY] = apps->canaries.count > 0};
     struct needs needs = {.given = true, .platforms = 1U << target_platform(target)};
     for (enum needed_input input = 0; input < NEEDED_INPUTS; input++) {
         needs.inputs |= has[input] ? 1U << input : 0;

@@ -380,6 +380,9 @@ static void amend_applications(struct writer *w)
     for (size_t i = 0; i < w->s->app_count; i++) {
         struct tree *app = value_of(apps, w->s->apps[i].name);
         set_key(app, "restart-during-start", "${restart}", w->mem);
+        if (w->table->campaign->apps.canaries.count > 0 && tree_get(app, "sparse-canary") == NULL) {
+            set_key(app, "sparse-canary", "true", w->mem);
+        }
         if (w->s->apps[i].has_final_outage) {
             set_key(app, "final-outage", "${final-outage}", w->mem);
             w->has_final_outage = true;

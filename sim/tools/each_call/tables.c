@@ -7,12 +7,14 @@
 #include "runner/interruption.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
+#include "scenario/canary.h"
 #include "scenario/holdings.h"
 
 static bool has_check(const struct scenario *s, const struct app_spec *app,
                       const struct app_commands *commands, struct mem *mem)
 {
     bool found = app->history || app->patterns[SIGN_LEADS] != NULL ||
+                 canary_of(s, app, commands, &(struct canary){0}) ||
                  holdings_of(s, app, commands, mem).count > 0;
     for (enum app_check check = 0; check < APP_CHECKS; check++) {
         found |= app->checks[check].count > 0;

@@ -21,6 +21,7 @@
 #include "base/text.h"
 #include "manifest/chart.h"
 #include "outfile/outfile.h"
+#include "scenario/canary.h"
 #include "scenario/inputs.h"
 #include "scenario/report_files.h"
 
@@ -154,6 +155,12 @@ void app_checksum(struct app_commands *apps, const struct target *target, struct
     for (size_t i = 0; i < apps->count; i++) {
         if (app_commands_image(apps, apps->named[i].name) == NULL) {
             add_words(&all, slice_str(apps->named[i].line), here, true);
+        }
+    }
+    ARRAY_EACH (text, apps->canaries) {
+        struct canary canary;
+        if (canary_parse(*text, &canary) && canary.port == 0) {
+            add_words(&all, slice_str(canary.request), here, true);
         }
     }
     const struct run_input_values values =

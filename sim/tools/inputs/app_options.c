@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "chart_inputs.h"
 #include "manifest/chart.h"
+#include "scenario/canary.h"
 
 /* The bits of --app come first, then those of --image. */
 #define OPTION_BITS  ((size_t)2 * APP_COMMANDS_MAX)
@@ -61,6 +62,28 @@ static bool has_program(const struct app_commands *apps, const char *option,
     return false;
 }
 
+/* Returns false after a message. A canary never runs in an image. */
+static bool has_canary_programs(const struct app_commands *apps, struct messages *messages)
+{
+    for (size_t i = 0; i < apps->canaries.count; i++) {
+        struct canary canary;
+        char option[128] = "--canary takes :PORT/PATH or a command";
+        if (!canary_parse(apps->canaries.items[i], &canary) || canary.port != 0) {
+            continue;
+        }
+        if (canary.name.len > 0) {
+            fmt(option, sizeof(option), "--canary for the application %.*s", (int)canary.name.len,
+                (const char *)canary.name.ptr);
+        }
+        if (!has_program(&(struct app_commands){0}, option,
+                         &(struct app_command){canary.name, canary.request}, messages)) {
+            messages_blame(messages, "--canary", i);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Returns false after a message. */
 static bool has_programs(const struct run_inputs *inputs, struct mem *mem,
                          struct messages *messages)
@@ -84,7 +107,7 @@ static bool has_programs(const struct run_inputs *inputs, struct mem *mem,
             return false;
         }
     }
-    return true;
+    return has_canary_programs(apps, messages);
 }
 
 bool app_options_check(struct run_inputs *inputs, struct mem *mem, struct messages *messages)

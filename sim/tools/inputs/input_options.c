@@ -7,6 +7,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "host_inputs.h"
+#include "scenario/canary.h"
 #include "scenario/given_secrets.h"
 #include "scenario/holdings.h"
 #include "scenario/pod_naming.h"
@@ -120,6 +121,15 @@ static int check_holding(const struct app_commands *apps, const char *text, stru
     return 0;
 }
 
+static int check_canary(const char *text, struct messages *messages)
+{
+    struct canary canary;
+    return canary_parse(text, &canary)
+               ? 0
+               : option_refuse("--canary", "a port and path, as in :8080/users, or a command", text,
+                               messages);
+}
+
 /* The names of members are checked with each scenario. */
 static int check_effect(const struct app_commands *apps, const char *text, struct mem *mem,
                         struct messages *messages)
@@ -158,6 +168,9 @@ static int check(const struct run_input *row, const struct run_inputs *inputs, c
     }
     if (row == run_input_named("--holds")) {
         return check_holding(&inputs->apps, text, mem, messages);
+    }
+    if (row == run_input_named("--canary")) {
+        return check_canary(text, messages);
     }
     if (row == run_input_named("--effect")) {
         return check_effect(&inputs->apps, text, mem, messages);

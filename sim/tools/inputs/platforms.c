@@ -189,6 +189,23 @@ static bool accepts_date(const struct platforms *platforms, const char *date,
     return date_seconds(date) != 0;
 }
 
+/* Returns false after a message if a platform runs real processes. */
+static bool has_simulator(const struct platforms *platforms, const char *option,
+                          struct messages *messages)
+{
+    for (size_t i = 0; i < platforms->count; i++) {
+        if (!target_can(platforms->targets[i], HAS_VIRTUAL_TIME)) {
+            messages_error(messages,
+                           "%s needs the simulator, and --on %s runs real processes; "
+                           "use --on sim:%s",
+                           option, platforms->targets[i]->name, platforms->targets[i]->name);
+            messages_blame(messages, option, 0);
+            return false;
+        }
+    }
+    return true;
+}
+
 static int open_apps(struct platforms *platforms, struct mem *mem, struct messages *messages)
 {
     struct app_commands *apps = &platforms->given.apps;
@@ -201,15 +218,9 @@ static int open_apps(struct platforms *platforms, struct mem *mem, struct messag
     if (members_are_pods(&apps->member)) {
         certificate_date_choose(apps, mem);
     }
-    for (size_t i = 0; i < platforms->count && apps->image_count > 0; i++) {
-        if (!target_can(platforms->targets[i], HAS_VIRTUAL_TIME)) {
-            messages_error(messages,
-                           "--image needs the simulator, and --on %s runs real processes; "
-                           "use --on sim:%s",
-                           platforms->targets[i]->name, platforms->targets[i]->name);
-            messages_blame(messages, "--image", 0);
-            return ERR_USAGE;
-        }
+    if ((apps->image_count > 0 && !has_simulator(platforms, "--image", messages)) ||
+        (apps->canaries.count > 0 && !has_simulator(platforms, "--canary", messages))) {
+        return ERR_USAGE;
     }
     if (apps->host_files.count > 0 && apps->image_count > 0 && !platforms->is_quiet) {
         messages_warn(
@@ -361,7 +372,8 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
         run_app_refusals(&platforms->given.apps, s, NULL, &missing) > 0) {
         buf_add_str(&missing, "nothing was run\n");
         messages_show(messages, &missing);
-        messages_blame(messages, "--holds", CULPRIT_LAST);
+        const bool is_of_canary = text_find(buf_slice(&missing), ": --canary ") >= 0;
+        messages_blame(messages, is_of_canary ? "--canary" : "--holds", CULPRIT_LAST);
         messages_blame(messages, chart_inputs_pod_option(&platforms->given.apps.member), 0);
         return false;
     }

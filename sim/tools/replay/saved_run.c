@@ -228,6 +228,7 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
         (members_are_pods(&stored->apps.member) && !members_are_pods(&given->apps.member)) ||
         (scenario_has_upgrade(kept->s) && stored->apps.member.upgrade_from != NULL &&
          given->apps.member.upgrade_from == NULL) ||
+        (stored->apps.canaries.count > 0 && given->apps.canaries.count == 0) ||
         (stored->apps.host_files.count > 0 && given->apps.host_files.count == 0)) {
         buf_clear(&text);
         run_inputs_write(stored, RUN_INPUTS_APPS, &text);

@@ -258,8 +258,9 @@ static void read_option(struct reading *r, struct suite_entry *e, const struct t
     if (t == NULL) {
         return;
     }
-    if (o->input == run_input_named("--holds") && tree_get(test, key) == NULL &&
-        !has_service(r, test)) {
+    const bool is_of_service =
+        o->input == run_input_named("--holds") || o->input == run_input_named("--canary");
+    if (is_of_service && tree_get(test, key) == NULL && !has_service(r, test)) {
         return;
     }
     if (o->input == run_input_named("--effect") && tree_get(test, key) == NULL && !e->is_runbook) {

@@ -32,6 +32,7 @@ struct instance_view {
     bool reached_instance; /* it has tried to talk to another simulated instance */
     struct app_requests requests;
     struct app_recovery recovery; /* valid after the timeline */
+    struct canary_record *canary; /* see journal/canary.h; NULL: it has none */
     uint64_t lines;               /* how many it has printed */
     uint64_t lines_shown;         /* how many of them are rows of the kind ROW_PLAIN */
     bool clock_changed;           /* by a step */

@@ -21,7 +21,7 @@ static bool apps_have_finally(const struct scenario *s)
 bool apps_outlast_timeline(const struct timeline *t)
 {
     return apps_have_finally(t->s) || scenario_tool_count(t->s) > 0 || takeovers_are_pending(t) ||
-           recoveries_are_pending(t) || t->journal->holding_checks.count > 0;
+           recoveries_are_pending(t) || t->journal->holding_checks.count > 0 || t->canaries != NULL;
 }
 
 static void heal(struct instance *instance)

@@ -4,6 +4,7 @@
 #include "base/each.h"
 #include "links.h"
 #include "steps/steps_impl.h"
+#include "timeline/canaries.h"
 
 struct finding {
     const struct timeline *t;
@@ -25,7 +26,11 @@ static struct link_end end_at(const struct finding *f, size_t group)
 static void add(struct finding *f, size_t from, size_t to)
 {
     struct machine **machines = f->t->platform->machines.items;
-    *ARRAY_PUSH(f->t->mem, f->links.pairs) = (struct machine_pair){machines[from], machines[to]};
+    if (!canaries_have_machine(f->t, machines[from]) &&
+        !canaries_have_machine(f->t, machines[to])) {
+        *ARRAY_PUSH(f->t->mem, f->links.pairs) =
+            (struct machine_pair){machines[from], machines[to]};
+    }
 }
 
 static bool is_in(const struct finding *f, size_t machine, enum machine_use use, uint64_t set)

@@ -148,6 +148,34 @@ static int64_t supervision_shared_ns(const struct timeline *t, const struct scen
     return INT64_MAX;
 }
 
+static int64_t point_ns(const struct timeline *t, const struct point *point)
+{
+    const bool is_known = point->kind == POINT_ABSOLUTE || point->step < t->s->step_count;
+    return is_known ? or_never(journal_point_ns(t->journal, point)) : INT64_MAX;
+}
+
+static int64_t points_shared_ns(const struct timeline *t, const struct point *a,
+                                const struct point *b)
+{
+    const bool is_same = a->kind == b->kind && a->step == b->step && a->offset_ns == b->offset_ns;
+    return is_same ? INT64_MAX : MIN(point_ns(t, a), point_ns(t, b));
+}
+
+/* A canary takes its pace from the intervals of expectations. */
+static int64_t canary_shared_ns(const struct timeline *t, const struct scenario *other)
+{
+    const struct scenario *own = t->s;
+    int64_t shared_ns = INT64_MAX;
+    for (size_t i = 0; t->canaries != NULL && i < MIN(own->interval_count, other->interval_count);
+         i++) {
+        const struct interval_expect *one = &own->intervals[i];
+        const struct interval_expect *two = &other->intervals[i];
+        shared_ns = MIN(shared_ns, points_shared_ns(t, &one->from, &two->from));
+        shared_ns = MIN(shared_ns, points_shared_ns(t, &one->to, &two->to));
+    }
+    return shared_ns;
+}
+
 static bool has_call_step(const struct scenario *s)
 {
     bool found = false;
@@ -169,6 +197,7 @@ int64_t timeline_shared_ns(const struct timeline *t, const struct scenario *othe
     }
     const int64_t end_ns = journal->zero_ns + MIN(given->until_ns, other->until_ns);
     int64_t shared_ns = MIN(end_ns - START_WATCH_NS - 1, supervision_shared_ns(t, other));
+    shared_ns = MIN(shared_ns, canary_shared_ns(t, other));
     DIFFERENT_STEPS (i, given, other) {
         shared_ns = MIN(shared_ns, step_shared_ns(t, other, i));
     }

@@ -10,6 +10,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
+#include "timeline/canaries.h"
 
 bool boot_ready(const struct timeline *t)
 {
@@ -59,6 +60,7 @@ static void begin_timeline(struct timeline *t)
     metrics_begin(t);
     loads_begin(t);
     instances_begin(t);
+    canaries_begin(t);
     steps_begin(t);
     if (t->journal->draws) {
         t->events->draws_begin(t->listener);

@@ -102,8 +102,9 @@ struct app_spec {
     bool restarts_during_start;
     struct flag_list env;
     struct pattern_list checks[APP_CHECKS];
-    bool checks_recovery; /* false turns the rule application/recovered off */
-    bool history;         /* true if its instances have to write their calls */
+    bool checks_recovery;   /* false turns the rule application/recovered off */
+    bool history;           /* true if its instances have to write their calls */
+    bool has_sparse_canary; /* a command of --canary runs only where the verdict needs it */
     struct holding_list holds;
     bool has_final_outage; /* which takes from its instances what they must hold */
     bool is_restartable;   /* the key; app_may_be_killed also reads --restartable */
@@ -216,6 +217,7 @@ struct app_commands {
     struct app_image images[APP_COMMANDS_MAX]; /* --image */
     size_t image_count;
     struct text_list holds;
+    struct text_list canaries; /* see scenario/canary.h */
     enum restartable_option restartable;
     struct text_list host_files;
     struct text_list effect;   /* of a runbook, see scenario/runbook_effect.h */

@@ -11,6 +11,7 @@ enum needed_input {
     NEEDED_START_COMMAND,
     NEEDED_TLS,
     NEEDED_HOLDS,
+    NEEDED_CANARY,
     NEEDED_INPUTS
 };
 

@@ -240,18 +240,26 @@ static void test_the_rule_is_unchecked_if_the_calls_cannot_be_read(void **state)
 }
 
 /* Only `campaign --rules` names an exemption that has no warning. */
-static void pass_with(const char *command, enum exemption_name exemption)
+static void pass_with_options(const char *options, enum exemption_name exemption)
 {
     char words[256];
     struct rule_tally tally = {0};
-    assert_in_range(snprintf(words, sizeof(words),
-                             "campaign t.yaml --seeds 1..1 --jobs 1 --rules --app w='%s'", command),
-                    1, sizeof(words) - 1);
+    assert_in_range(
+        snprintf(words, sizeof(words), "campaign t.yaml --seeds 1..1 --jobs 1 --rules %s", options),
+        1, sizeof(words) - 1);
     assert_int_equal(run(words), 0);
     assert_in_range(snprintf(words, sizeof(words), " %s 1 ", exemption_at(exemption)->id), 1,
                     sizeof(words) - 1);
     tally.exemptions[exemption] = strstr(output, words) != NULL;
     evidence_note(&tally);
+}
+
+static void pass_with(const char *command, enum exemption_name exemption)
+{
+    char options[192];
+    assert_in_range(snprintf(options, sizeof(options), "--app w='%s'", command), 1,
+                    sizeof(options) - 1);
+    pass_with_options(options, exemption);
 }
 
 static void test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss(void **state)
@@ -269,6 +277,41 @@ static void test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss(void 
     assert_int_equal(run_service(WATCH_ONCE "; true"), 6);
     BROKEN(RULE_HOLDS_TESTED);
     BEYOND(EXEMPTION_NEVER_LOST);
+}
+
+/* The canary succeeds while the key `a` exists. */
+#define WITH_CANARY "--app w='bash w.sh; sleep 9999' --canary 'quoratectl get a | grep a'"
+
+static int run_with_canary(const char *script)
+{
+    write_file("w.sh", script);
+    return run("run t.yaml " WITH_CANARY);
+}
+
+#define STARTS_LATE  "sleep 6; until quoratectl put a 1; do sleep 1; done"
+#define RANDOM(calm) "nemesis: {partition: {mean-every: 500ms, for: 100ms..200ms}, calm: " calm "}"
+
+static void test_a_canary_has_to_succeed_before_the_faults_and_after_them(void **state)
+{
+    (void)state;
+    write_scenario("", CRASH, "");
+    assert_int_equal(run_with_canary("quoratectl put a 1; " GIVES_UP), 0);
+    assert_int_equal(run_with_canary("quoratectl put a 1; sleep 9; quoratectl del a"), 7);
+    BROKEN(RULE_APPLICATION_CANARY);
+    assert_int_equal(run_with_canary(STARTS_LATE), 6);
+    assert_says("did not succeed before the faults");
+    BROKEN(RULE_CANARY_TESTED);
+    BEYOND(EXEMPTION_FAULT_AT_START);
+    BEYOND(EXEMPTION_LATE_CANARY);
+    write_scenario("", "{at: 0s, lose-request: {from: w, method: Put}}", "");
+    pass_with_options(WITH_CANARY, EXEMPTION_FAULT_AT_START);
+    EXEMPTED(EXEMPTION_FAULT_AT_START);
+    write_scenario("", "", RANDOM("5s"));
+    pass_with_options(WITH_CANARY, EXEMPTION_LATE_CANARY);
+    EXEMPTED(EXEMPTION_LATE_CANARY);
+    write_scenario("", "", RANDOM("1s"));
+    assert_int_equal(run_with_canary(STARTS_LATE), 0);
+    assert_null(strstr(output, "all faults began before"));
 }
 
 #define KEEPS_A1 "quoratectl watch a1 & "
@@ -523,6 +566,7 @@ int main(void)
         cmocka_unit_test(test_a_cluster_that_does_not_recover_cannot_serve_the_service),
         cmocka_unit_test(test_the_rule_is_unchecked_if_the_calls_cannot_be_read),
         cmocka_unit_test(test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss),
+        cmocka_unit_test(test_a_canary_has_to_succeed_before_the_faults_and_after_them),
         cmocka_unit_test(test_a_part_of_a_prefix_may_be_closed_before_a_fault),
         cmocka_unit_test(test_a_mirror_is_stale_after_a_restore_until_it_reads_again),
         cmocka_unit_test(test_a_restart_has_to_keep_the_number_of_watched_parts),

@@ -98,13 +98,14 @@ enum unseen {
     UNSEEN_IN_FLIGHT = 1 << 5,
     /* The ones above may still be seen if the run goes on. */
     UNSEEN_SO_FAR = (1 << 6) - 1,
-    UNSEEN_BACKOFF = 1 << 6, /* whether an instance has waited between two attempts */
-    UNSEEN_CALLS = 1 << 7,   /* that an instance could not send */
-    UNSEEN_TRAFFIC = 1 << 8, /* on a connection that could not be read */
-    UNSEEN_BUCKET = 1 << 9,  /* values beyond the last bucket of a histogram */
-    UNSEEN_TERM = 1 << 10,   /* who has led a term that began and ended between two polls */
-    UNSEEN_POLL = 1 << 11,   /* when a role changed between two polls */
-    UNSEEN_TIMEOUT = 1 << 12 /* how long a request that has timed out would have taken */
+    UNSEEN_BACKOFF = 1 << 6,  /* whether an instance has waited between two attempts */
+    UNSEEN_CALLS = 1 << 7,    /* that an instance could not send */
+    UNSEEN_TRAFFIC = 1 << 8,  /* on a connection that could not be read */
+    UNSEEN_BUCKET = 1 << 9,   /* values beyond the last bucket of a histogram */
+    UNSEEN_TERM = 1 << 10,    /* who has led a term that began and ended between two polls */
+    UNSEEN_POLL = 1 << 11,    /* when a role changed between two polls */
+    UNSEEN_TIMEOUT = 1 << 12, /* how long a request that has timed out would have taken */
+    UNSEEN_CANARY = 1 << 13   /* what happened between two tries, or before the first success */
 };
 
 struct bounds {

@@ -226,6 +226,7 @@ struct timeline {
     struct pods *pods;         /* NULL: Quorate starts the members */
     struct instance *instances;
     struct app_checks *app_checks;
+    struct canaries *canaries;               /* see timeline/canaries.h; NULL: there is none */
     struct app_process *application;         /* the command after `--`; NULL: it has not started */
     struct runbook *runbook;                 /* NULL: that command is none */
     const struct pod_delegate *pod_delegate; /* set together with `pods` */

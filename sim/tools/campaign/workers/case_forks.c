@@ -18,6 +18,7 @@ struct case_forks {
     struct checkpoint checkpoints[CHECKPOINTS_MAX]; /* the most recently used one first */
     const char *path;
     uint64_t seed;
+    bool has_record;
     int64_t failed_ns; /* the latest time at which a checkpoint has failed, or has not paid */
     int64_t next_ns;   /* for a checkpoint of the last run, which was alone; 0: none */
     size_t last_part;
@@ -128,6 +129,10 @@ bool case_forks_run(struct campaign *c, const struct job *job, const struct run_
         case_forks_close(c);
         f->seed = job->seed;
         f->next_ns = 0;
+    }
+    if (f->has_record != options->record) {
+        case_forks_close(c);
+        f->has_record = options->record;
     }
     /* Each attempt costs a part of a run, so the next one has to share much more. */
     if (f->next_ns > 2 * f->failed_ns) {

@@ -147,6 +147,11 @@ static bool is_runbook_table(const struct campaign *c)
     return c->options.sink != NULL && c->options.sink->shared_ns != NULL;
 }
 
+bool has_case_forks(const struct campaign *c)
+{
+    return c->tabled.count > 0;
+}
+
 int64_t forks_shared_ns(const struct campaign *c, uint64_t number)
 {
     const struct scenario *s = c->parts.items[number_part(c, number)].s;
@@ -245,7 +250,7 @@ static struct slot *group_slot(struct campaign *c, const struct job *job,
 bool forks_run(struct campaign *c, const struct job *job, struct run_options *options,
                struct buf *out)
 {
-    if (c->tabled.count > 0 && !is_runbook_table(c)) {
+    if (has_case_forks(c)) {
         return case_forks_run(c, job, options, out);
     }
     if (c->forks == NULL) {

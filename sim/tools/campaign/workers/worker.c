@@ -84,6 +84,7 @@ static void repeat_with_record(struct campaign *c, const struct job *job,
     if (sum.trace_hash == first->sum.trace_hash) {
         out->len = start;
         job_report(c, job, run, out);
+        case_forks_learn(c, job, run);
         buf_add_u8(out, first->is_forked);
     } else {
         buf_add_u64(out, sum.trace_hash);
@@ -92,13 +93,15 @@ static void repeat_with_record(struct campaign *c, const struct job *job,
     run_free(run);
 }
 
-/* Until a worker has done enough runs, one failure already makes it record the next ones. */
+/* Until a worker has done enough runs, one failure already makes it record the next ones. In a
+ * table it then records all, because each change costs it its checkpoints. */
 static void run_and_record_failure(struct campaign *c, const struct job *job, struct buf *out)
 {
     struct run_options options = job_options(c, job->seed);
     struct run_result result = {0};
     const size_t start = out->len;
-    options.record = c->recorded_here * RECORDS_PER_RUN >= c->runs_here;
+    options.record = has_case_forks(c) ? c->recorded_here > 0
+                                       : c->recorded_here * RECORDS_PER_RUN >= c->runs_here;
     run_once(c, job, &options, out);
     int err = job_read(out->mem, slice_from(buf_slice(out), start), &result);
     ASSERT(err == 0);
@@ -126,10 +129,12 @@ void worker_work(void *ctx, const struct pool_job *given, struct buf *out)
     options.record = run_has_processes(s, &options) &&
                      target_can(options.target, HAS_VIRTUAL_TIME) && job.what != JOB_AGAIN &&
                      !c->options.only_summaries;
-    /* Beside an application or a store, the record is a small part of the cost. */
-    const bool has_only_members = s->app_count == 0 && options.apps.beside == NULL &&
-                                  options.target != NULL && options.target->driver == NULL;
-    if (options.record && has_only_members) {
+    /* Beside a store, or an application that each run starts, the record is a small part of the
+     * cost. */
+    const bool has_store = options.target != NULL && options.target->driver != NULL;
+    const bool has_only_members = s->app_count == 0 && options.target != NULL;
+    if (options.record && options.apps.beside == NULL && !has_store &&
+        (has_only_members || has_case_forks(c))) {
         run_and_record_failure(c, &job, out);
     } else {
         run_once(c, &job, &options, out);

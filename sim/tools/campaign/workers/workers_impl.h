@@ -13,6 +13,8 @@ int64_t forks_shared_ns(const struct campaign *c, uint64_t number);
 bool forks_run(struct campaign *c, const struct job *job, struct run_options *options,
                struct buf *out);
 void forks_close(void *campaign);
+/* True for the cases of `--each-call`. */
+bool has_case_forks(const struct campaign *c);
 /* The messages between a worker and a checkpoint. A fork responds with forks_report, from which
  * forks_take appends the job's answer to `out`. */
 struct checkpoint;
@@ -23,7 +25,7 @@ void forks_report(struct run *run, struct slice request, void *data, struct buf 
 void forks_take(struct campaign *c, struct reader *response, struct buf *out);
 
 /* case_forks.c */
-/* Like forks_run, for a case of `--each-call`. */
+/* Like forks_run, for such a case. */
 bool case_forks_run(struct campaign *c, const struct job *job, const struct run_options *options,
                     struct buf *out);
 /* To be called with each run that the worker has done alone. */

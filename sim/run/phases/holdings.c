@@ -9,6 +9,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "instance_roles.h"
 #include "journal/holdings.h"
 #include "journal/shared_watches.h"
 #include "pb/rpc.pb-c.h"
@@ -434,18 +435,40 @@ static bool isolate_one(struct waiting *w, size_t instance)
     return has_served && await_all(w, w->since_ns);
 }
 
-/* An outage of all instances also ends the leader's lease, which wakes each waiter. In turns, each
- * instance may have just taken over from the one before, so the last has a second turn as a waiter.
- * Returns false if the cluster does not serve. */
+/* An outage of all instances also ends the leader's lease, which wakes each waiter. So the leader
+ * is first cut off alone, and then each successor. After as many turns as there are instances, the
+ * leadership has returned to one that had lost it. The waiters that have had no turn follow, or
+ * else the next in line. Returns false if the cluster does not serve. */
+static bool isolate_by_role(struct waiting *w, const struct app_spec *app)
+{
+    uint64_t isolated = 0;
+    for (size_t turn = 0; true; turn++) {
+        const uint64_t running = look_at_instances(w->t, app_instances(app));
+        if (running == 0) {
+            return true;
+        }
+        size_t next = foremost_instance(w->journal, app, running);
+        if (turn >= app->count) {
+            const uint64_t waiters = running & ~bit(next);
+            const uint64_t spared = waiters & ~isolated;
+            if (waiters == 0 || (spared == 0 && turn > app->count)) {
+                return true;
+            }
+            next = foremost_instance(w->journal, app, spared != 0 ? spared : waiters);
+        }
+        isolated |= bit(next);
+        if (!isolate_one(w, next)) {
+            return false;
+        }
+    }
+}
+
 static bool isolate_each(struct waiting *w)
 {
     for (size_t i = 0; i < w->t->s->app_count; i++) {
         const struct app_spec *app = &w->t->s->apps[i];
-        for (size_t turn = 0; app->has_final_outage && app->count > 1 && turn <= app->count;
-             turn++) {
-            if (!isolate_one(w, app->first + MIN(turn, app->count - 1))) {
-                return false;
-            }
+        if (app->has_final_outage && app->count > 1 && !isolate_by_role(w, app)) {
+            return false;
         }
     }
     return true;

@@ -2,10 +2,13 @@
 # A leader with standbys, of which only the leader reads and watches /jobs/: controller.sh [FLAW]
 #
 #   stubborn   leads until etcd says that its lease is gone
+#   heir       is stubborn, but only after it has been a standby
 #   retiring   never campaigns again after a term
 #   blind      watches only if it was the first leader
 #   hasty      watches from "now" after its read
 #   lingering  keeps watching as a standby
+#
+# Instance 1 wins first, unless APP_FIRST names another.
 flaw=${1:-}
 ctl() { quoratectl --dial-timeout=1s --command-timeout=1s "$@" 2>&1; }
 
@@ -29,7 +32,7 @@ renew() {
     esac
 }
 
-sleep "$QUORATE_INSTANCE"
+[ "$QUORATE_INSTANCE" = "${APP_FIRST:-}" ] || sleep "$QUORATE_INSTANCE"
 while :; do
     if campaign; then
         echo leading
@@ -41,6 +44,8 @@ while :; do
         if [ "$flaw" = lingering ]; then
             while sleep 1; do quoratectl watch --prefix /jobs/; done >/dev/null 2>&1 &
         fi
+    elif [ "$flaw" = heir ]; then
+        flaw=stubborn
     fi
     sleep 5
 done

@@ -1,5 +1,6 @@
 """Applications with a leader and standbys, also after the timeline: roles.py QUORATE [TEST]."""
 import json
+import re
 import shlex
 import shutil
 import unittest
@@ -77,6 +78,22 @@ class WholeRun(Case):
             said = self.said("run", file, "--app", "w=quoratectl get a; sleep 999", "--", "sh", "-c", "sleep 8; quoratectl get a",
                              code=code)
             self.assertIn("--known epoch/lost" if code == 7 else "recovery after the timeline was not checked", said)
+
+
+class FinalOutage(Case):
+    def outage(self, flaw, keys, more=""):
+        shutil.copy(runs.HERE / "controller.sh", self.dir)
+        file = self.scenario(f"w: {{instances: 2, final-outage: true, holds: {{leased: {{/leader: 1}}}}, env: {{APP_FIRST: 2}}, {keys}}}",
+                             more=f"{QUICK}until: 3s\n{more}")
+        return "run", file, "--blame=off", "--app", f"w=./controller.sh {flaw}"
+
+    def test_the_successor_of_any_first_leader_is_cut_off(self):
+        said = self.said(*self.outage("heir", SIGNS, "expect: [{during: 0s .. end, most-leaders: <= 1}]"), code=7)
+        self.assertIn("several leaders", said)
+
+    def test_without_leads_the_holder_of_the_key_goes_first_and_a_waiter_last(self):
+        turns = re.findall(r"final outage: isolate (w.\d(?:, w.\d)?)", self.said(*self.outage("", "")))
+        self.assertEqual(turns, ["w.2", "w.1", "w.1", "w.1, w.2"])
 
 
 def line(kind, role):

@@ -93,19 +93,6 @@ static void add_failure(struct listing *l, const struct failure *f)
            text_printf(l->mem, "%s, by %s%s: %s", name, by, doubt, text));
 }
 
-/* True for the doubt whether an instance has recovered, if `holds` has shown that it has not. */
-static bool restates_holds(const struct journal *journal, const struct failure *f)
-{
-    ARRAY_EACH (other, journal->failures) {
-        if (f->row == rule_at(RULE_APPLICATION_RECOVERED) &&
-            other->row == rule_at(RULE_APPLICATION_HOLDS) && other->acceptance == NOT_ACCEPTED &&
-            other->instance != NULL && strcmp(other->instance, f->instance) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add_failures(struct listing *l, const struct failure *first)
 {
     const struct journal *journal = l->journal;
@@ -119,7 +106,7 @@ static void add_failures(struct listing *l, const struct failure *first)
     }
     for (size_t i = 0; i < sum.further_count + sum.secondary_count; i++) {
         const struct failure *f = failure_of(journal, &sum.further[i]);
-        if (f != first && !restates_holds(journal, f)) {
+        if (f != first) {
             add_failure(l, f);
         }
     }

@@ -33,14 +33,6 @@ void print_holdings(const struct journal *journal, struct buf *out)
 
 static void json_checks(const struct journal *journal, struct json *j)
 {
-    static const char *const states[] = {
-        [HOLDING_NO_CLUSTER] = "no-cluster",   [HOLDING_UNREAD] = "unread",
-        [HOLDING_NOT_RUNNING] = "not-running", [HOLDING_NEVER_HELD] = "never-held",
-        [HOLDING_PARTIAL] = "partial",         [HOLDING_LOST] = "lost",
-        [HOLDING_SELDOM] = "seldom",           [HOLDING_OUTDATED] = "outdated",
-        [HOLDING_SKIPPED] = "skipped",         [HOLDING_TOO_MANY] = "too-many",
-        [HOLDING_UNCONFIRMED] = "unconfirmed", [HOLDING_HELD] = "held",
-        [HOLDING_NO_LEADER] = "no-leader"};
     json_key_array(j, "holds");
     ARRAY_EACH (item, journal->holding_checks) {
         const struct holding_check *check = *item;
@@ -51,7 +43,7 @@ static void json_checks(const struct journal *journal, struct json *j)
                           journal->instances[__builtin_ctzll(check->instances)].name);
         }
         json_key_cstr(j, "holds", holding_text(&check->holding, journal->mem));
-        json_key_cstr(j, "state", states[check->status.state]);
+        json_key_cstr(j, "state", holding_state_name(check->status.state));
         json_key_bool(j, "was_lost", check->status.was_ever_lost);
         json_object_end(j);
     }

@@ -17,18 +17,44 @@ static const char *subject_of(const struct journal *journal, const struct holdin
                : journal->instances[__builtin_ctzll(check->instances)].name;
 }
 
-static const char *place_of(struct journal *journal, const struct holding_check *check)
+/* True if the instance may hold it by calls that were not read. */
+static bool may_be_unread(const struct journal *journal, const struct holding_check *check)
+{
+    for (uint64_t rest = check->instances; rest != 0; rest &= rest - 1) {
+        const struct instance_view *view = &journal->instances[__builtin_ctzll(rest)];
+        if (view->requests.has_unread_connection || view->requests.keys->has_unread_message ||
+            (!view->connected && view->reached_instance)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum holding_state state_of(const struct journal *journal, const struct holding_check *check)
+{
+    const enum holding_state state = check->status.state;
+    const bool is_missing = state >= HOLDING_NEVER_HELD && state <= HOLDING_OUTDATED;
+    return is_missing && may_be_unread(journal, check) ? HOLDING_UNREAD : state;
+}
+
+/* The place ends with the way in which the check has failed, so that --known accepts only that. */
+static const char *place_of(struct journal *journal, const struct holding_check *check,
+                            const char *way)
 {
     struct buf place = {.mem = journal->mem};
     buf_printf(&place, "%s/", check->app->name);
     fingerprint_add_words(slice_str(holding_text(&check->holding, journal->mem)), &place);
+    buf_printf(&place, "/%s", way);
     return buf_cstr(&place);
 }
 
 static void fail_untested(struct journal *journal, const struct holding_check *check,
                           const char *reason, const char *advice)
 {
-    const char *place = place_of(journal, check);
+    const char *place = place_of(journal, check,
+                                 check->status.state == HOLDING_HELD
+                                     ? "never-expired"
+                                     : holding_state_name(state_of(journal, check)));
     if (!journal_has_failure(journal, rule_at(RULE_HOLDS_TESTED), place)) {
         const char *text = text_printf(journal->mem, "`%s` of %s was not tested: %s",
                                        holding_text(&check->holding, journal->mem),
@@ -69,11 +95,19 @@ static const char *advice_for_lacking(struct journal *journal, const struct hold
     return "If it needs longer, raise `settle`.";
 }
 
+/* The run may have gone on at once with faults for other checks, which explain nothing. */
+static void fail_holds(struct journal *journal, const struct holding_check *check,
+                       struct breach breach)
+{
+    failure_backdate(journal, rule_broken(journal, RULE_APPLICATION_HOLDS, breach),
+                     check->failed_ns - 1);
+}
+
 static void fail_lacking(struct journal *journal, const struct holding_check *check)
 {
     const struct holding_status *status = &check->status;
     const struct instance_view *view = &journal->instances[status->instance];
-    const char *place = place_of(journal, check);
+    const char *place = place_of(journal, check, holding_state_name(check->status.state));
     char waited[32];
     if (journal_has_failure(journal, rule_at(RULE_APPLICATION_HOLDS), place)) {
         return;
@@ -85,8 +119,8 @@ static void fail_lacking(struct journal *journal, const struct holding_check *ch
                     holding_complaint(journal, check->app, &check->holding, status),
                     holding_loss(journal, &check->holding, status),
                     holding_text(&check->holding, journal->mem), waited);
-    rule_broken(
-        journal, RULE_APPLICATION_HOLDS,
+    fail_holds(
+        journal, check,
         (struct breach){.text = text,
                         .advice = advice_for_lacking(journal, check),
                         .tail = check->tail != NULL && *check->tail != '\0' ? check->tail : NULL,
@@ -94,19 +128,6 @@ static void fail_lacking(struct journal *journal, const struct holding_check *ch
                         .instance = view->name,
                         .origin = {.from_ns = status->sound_ns,
                                    .to_ns = MAX(status->lost_ns, status->skipped_ns)}});
-}
-
-/* True if the instance may hold it by calls that were not read. */
-static bool may_be_unread(const struct journal *journal, const struct holding_check *check)
-{
-    for (uint64_t rest = check->instances; rest != 0; rest &= rest - 1) {
-        const struct instance_view *view = &journal->instances[__builtin_ctzll(rest)];
-        if (view->requests.has_unread_connection || view->requests.keys->has_unread_message ||
-            (!view->connected && view->reached_instance)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static const char *advice_for_never_held(struct journal *journal, const struct holding_check *check)
@@ -130,7 +151,7 @@ static void fail_never_held(struct journal *journal, const struct holding_check 
         const struct call_hit *one = &journal->steps[i].call;
         hit = one->count > 0 && (check->instances & bit(one->instance)) != 0 ? one : hit;
     }
-    const char *place = place_of(journal, check);
+    const char *place = place_of(journal, check, holding_state_name(check->status.state));
     if (hit == NULL) {
         fail_untested(journal, check,
                       check->holding.kind == HOLDING_LEASED
@@ -141,8 +162,8 @@ static void fail_never_held(struct journal *journal, const struct holding_check 
         const char *text = text_printf(
             journal->mem, "%s has never held `%s`, after a fault at its %s",
             subject_of(journal, check), holding_text(&check->holding, journal->mem), hit->method);
-        rule_broken(
-            journal, RULE_APPLICATION_HOLDS,
+        fail_holds(
+            journal, check,
             (struct breach){
                 .text = text,
                 .advice = text_printf(
@@ -168,8 +189,7 @@ static struct siblings siblings_of(const struct journal *journal, const struct h
     struct siblings all = {0};
     ARRAY_EACH (item, journal->holding_checks) {
         const struct holding_check *other = *item;
-        if (other->app == check->app && other->holding.kind == check->holding.kind &&
-            slice_eq(other->holding.prefix, check->holding.prefix)) {
+        if (holding_checks_are_siblings(other, check)) {
             all.running += other->status.state != HOLDING_NOT_RUNNING;
             all.losers += other->status.was_ever_lost;
         }
@@ -262,9 +282,7 @@ static void note_held(struct journal *journal, const struct holding_check *check
 
 static void check_one(struct journal *journal, const struct holding_check *check)
 {
-    const enum holding_state state = check->status.state;
-    const bool is_missing = state >= HOLDING_NEVER_HELD && state <= HOLDING_OUTDATED;
-    switch (is_missing && may_be_unread(journal, check) ? HOLDING_UNREAD : state) {
+    switch (state_of(journal, check)) {
     case HOLDING_NO_CLUSTER:
         fail_untested(
             journal, check, "the run ended without a recovered cluster",
@@ -310,4 +328,21 @@ void check_application_holdings(struct journal *journal)
     ARRAY_EACH (check, journal->holding_checks) {
         check_one(journal, *check);
     }
+}
+
+bool holds_has_reported_loss(struct journal *journal, size_t instance, bool is_of_watch)
+{
+    ARRAY_EACH (item, journal->holding_checks) {
+        const struct holding_check *check = *item;
+        const enum holding_state state = check->status.state;
+        const bool is_loss =
+            state == HOLDING_LOST || state == HOLDING_NEVER_HELD || state == HOLDING_NO_LEADER;
+        if (is_loss && (check->instances & bit(instance)) != 0 &&
+            (!is_of_watch || check->holding.kind != HOLDING_LEASED) &&
+            journal_has_failure(journal, rule_at(RULE_APPLICATION_HOLDS),
+                                place_of(journal, check, holding_state_name(state)))) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -73,6 +73,9 @@ static void check_instance(struct journal *journal, const struct app_spec *app,
         rule_exempted(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_WATCH_SHARED);
     } else if (r->state == APP_RECOVERED) {
         rule_held(journal, RULE_APPLICATION_RECOVERED);
+    } else if (holds_has_reported_loss(journal, (size_t)(view - journal->instances),
+                                       r->state == APP_WITHOUT_WATCH)) {
+        rule_exempted(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_FAILED_HOLDS);
     } else if (!r->is_final) {
         rule_exempted_as(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_NO_TIME_TO_RECOVER,
                          text_printf(journal->mem, "%s was not seen to recover, but %s", view->name,

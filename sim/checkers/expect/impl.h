@@ -76,6 +76,9 @@ void check_load_groups(struct journal *journal);
 
 /* app_holdings.c */
 void check_application_holdings(struct journal *journal);
+/* True if that check has failed because the instance lacks a watch, or unless `is_of_watch` a
+ * leased key. */
+bool holds_has_reported_loss(struct journal *journal, size_t instance, bool is_of_watch);
 
 /* app_canaries.c */
 void check_application_canaries(struct journal *journal);

@@ -16,6 +16,19 @@ static const char *time_text(struct journal *journal, int64_t time_ns)
     return buf_cstr(&text);
 }
 
+const char *holding_state_name(enum holding_state state)
+{
+    static const char *const names[] = {
+        [HOLDING_NO_CLUSTER] = "no-cluster",   [HOLDING_UNREAD] = "unread",
+        [HOLDING_NOT_RUNNING] = "not-running", [HOLDING_NEVER_HELD] = "never-held",
+        [HOLDING_PARTIAL] = "partial",         [HOLDING_LOST] = "lost",
+        [HOLDING_SELDOM] = "seldom",           [HOLDING_OUTDATED] = "outdated",
+        [HOLDING_SKIPPED] = "skipped",         [HOLDING_TOO_MANY] = "too-many",
+        [HOLDING_UNCONFIRMED] = "unconfirmed", [HOLDING_HELD] = "held",
+        [HOLDING_NO_LEADER] = "no-leader"};
+    return names[state];
+}
+
 const char *holding_short_key(struct journal *journal, struct slice key)
 {
     key.len = MIN(key.len, (size_t)KEY_BYTES_SHOWN);

@@ -3,7 +3,9 @@
  * Random faults do not make a given lease expire in every run, or a compaction pass a given watch.
  * The final outage does: it cuts the instances off until their leased keys are gone, compacts the
  * history, and resets their connections. While a mirror reconnects, it also writes after each of
- * its requests, so that a gap between a read and the next watch is never empty. */
+ * its requests, so that a gap between a read and the next watch is never empty.
+ *
+ * A check that fails does not end the others, because --known may accept its failure. */
 #include "holdings.h"
 
 #include "base/each.h"
@@ -29,11 +31,19 @@
 #define GAP_WRITES_MAX 200
 #define GAP_WAIT_NS    (150 * SEC_NS) /* more than the longest back-off of gRPC */
 
+/* What has become of a check so far. */
+struct finding {
+    bool has_failed;
+    bool is_final;              /* the check is not made again */
+    struct holding_check first; /* the check when it first failed */
+};
+
 struct waiting {
     const struct phase_host *host;
     struct timeline *t;
     struct journal *journal;
     struct final_request *request;
+    struct finding *findings; /* as in journal.holding_checks */
     int64_t limit_ns;
     int64_t healed_ns;     /* when the last fault ended */
     int64_t since_ns;      /* from when renewals and closed watches count */
@@ -160,6 +170,11 @@ static void look_at_watch(const struct waiting *w, struct holding_check *check)
     }
 }
 
+static struct finding *finding_of(const struct waiting *w, struct holding_check *const *item)
+{
+    return &w->findings[item - w->journal->holding_checks.items];
+}
+
 /* Updates the status of each check. Returns false if the cluster does not serve. */
 static bool look(const struct waiting *w)
 {
@@ -167,6 +182,9 @@ static bool look(const struct waiting *w)
     struct slice prefix = slice_str("");
     ARRAY_EACH (item, w->journal->holding_checks) {
         struct holding_check *check = *item;
+        if (finding_of(w, item)->is_final) {
+            continue;
+        }
         if (look_at_instances(w->t, check->instances) == 0) {
             check->status = (struct holding_status){.state = HOLDING_NOT_RUNNING};
             continue;
@@ -189,19 +207,83 @@ static bool look(const struct waiting *w)
     return applications_go_on(w->t);
 }
 
+/* Leaves out the checks that are final. */
 static size_t count_in_state(const struct waiting *w, enum holding_state state)
 {
     size_t count = 0;
     ARRAY_EACH (check, w->journal->holding_checks) {
-        count += (*check)->status.state == state;
+        count += (*check)->status.state == state && !finding_of(w, check)->is_final;
     }
     return count;
 }
 
-static bool is_all_held(const struct waiting *w)
+/* True if the check does not hold, and has not failed in this way before. */
+static bool is_awaited(const struct waiting *w, struct holding_check *const *item)
 {
-    return count_in_state(w, HOLDING_HELD) + count_in_state(w, HOLDING_NOT_RUNNING) ==
-           w->journal->holding_checks.count;
+    const struct finding *finding = finding_of(w, item);
+    const enum holding_state state = (*item)->status.state;
+    return state != HOLDING_HELD && state != HOLDING_NOT_RUNNING && !finding->is_final &&
+           !(finding->has_failed && finding->first.status.state == state);
+}
+
+static bool awaits_any(const struct waiting *w)
+{
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        if (is_awaited(w, item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_any_left(const struct waiting *w)
+{
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        if (!finding_of(w, item)->is_final) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_tail(const struct waiting *w, struct holding_check *check)
+{
+    check->tail = app_process_tail(&w->t->instances[check->status.instance].process);
+}
+
+/* True if another instance has failed the same line of `holds`. This one runs the same program, so
+ * the run does not wait as long again for it. */
+static bool has_failed_sibling(const struct waiting *w, const struct holding_check *check)
+{
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        if (finding_of(w, item)->has_failed && holding_checks_are_siblings(*item, check) &&
+            !holding_is_shared(&(*item)->holding) && !holding_is_shared(&check->holding)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A watch that only misses events can still be lost, which is another failure. */
+static void note_failures(const struct waiting *w)
+{
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        struct holding_check *check = *item;
+        struct finding *finding = finding_of(w, item);
+        if (is_awaited(w, item)) {
+            const enum holding_state state = check->status.state;
+            take_tail(w, check);
+            check->failed_ns = journal_now(w->journal);
+            finding->is_final =
+                finding->has_failed || (state != HOLDING_SKIPPED && state != HOLDING_SELDOM);
+            finding->first = finding->has_failed ? finding->first : *check;
+            finding->has_failed = true;
+        }
+    }
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        struct finding *finding = finding_of(w, item);
+        finding->is_final |= !finding->has_failed && has_failed_sibling(w, *item);
+    }
 }
 
 /* A key that has just appeared needs time to be confirmed or to expire, so the limit is twice as
@@ -219,18 +301,26 @@ static bool await_all(struct waiting *w, int64_t began_ns)
         }
         waited_ns = journal_now(w->journal) - began_ns;
         is_close = count_in_state(w, HOLDING_UNCONFIRMED) > 0;
-    } while (!is_all_held(w) && waited_ns < w->limit_ns * (is_close ? 2 : 1));
+    } while (awaits_any(w) && waited_ns < w->limit_ns * (is_close ? 2 : 1));
     ARRAY_EACH (check, w->journal->holding_checks) {
-        (*check)->waited_ns = journal_now(w->journal) - w->healed_ns;
+        if (!finding_of(w, check)->is_final) {
+            (*check)->waited_ns = journal_now(w->journal) - w->healed_ns;
+        }
     }
-    return is_all_held(w) || send_request(w, FINAL_READ, OUTAGE_KEY);
+    if (awaits_any(w) && !send_request(w, FINAL_READ, OUTAGE_KEY)) {
+        return false;
+    }
+    note_failures(w);
+    return true;
 }
 
 static int64_t longest_ttl(const struct waiting *w, uint64_t instances)
 {
     int64_t ttl_ns = 0;
     ARRAY_EACH (check, w->journal->holding_checks) {
-        ttl_ns = MAX(ttl_ns, ((*check)->instances & instances) != 0 ? (*check)->status.ttl_ns : 0);
+        if (((*check)->instances & instances) != 0 && !finding_of(w, check)->is_final) {
+            ttl_ns = MAX(ttl_ns, (*check)->status.ttl_ns);
+        }
     }
     return ttl_ns;
 }
@@ -298,7 +388,7 @@ static void end_outage(struct waiting *w, uint64_t instances, size_t fault)
     journal_add_row(w->journal, ROW_PLAIN, "settle",
                     "final outage: heal, and reset the connections");
     ARRAY_EACH (check, w->journal->holding_checks) {
-        (*check)->has_lapsed = false;
+        (*check)->has_lapsed &= finding_of(w, check)->is_final;
     }
 }
 
@@ -314,9 +404,9 @@ static bool await_expiries(const struct waiting *w)
         has_keys = false;
         ARRAY_EACH (item, w->journal->holding_checks) {
             struct holding_check *check = *item;
-            check->outlasted_outage = check->app->has_final_outage &&
-                                      check->holding.kind == HOLDING_LEASED &&
-                                      check->status.count > 0;
+            check->outlasted_outage =
+                check->app->has_final_outage && !finding_of(w, item)->is_final &&
+                check->holding.kind == HOLDING_LEASED && check->status.count > 0;
             has_keys |= check->outlasted_outage;
         }
         waited_ns = journal_now(w->journal) - began_ns;
@@ -353,7 +443,7 @@ static uint64_t unwatched_mirrors(const struct waiting *w)
     ARRAY_EACH (item, w->journal->holding_checks) {
         const struct holding_check *check = *item;
         if (check->app->has_final_outage && check->holding.kind == HOLDING_MIRROR &&
-            look_at_instances(w->t, check->instances) != 0) {
+            !finding_of(w, item)->is_final && look_at_instances(w->t, check->instances) != 0) {
             const struct holding_status status = status_of_watch(w, check, HOLDING_WATCH);
             const bool may_await_reset = journal_now(w->journal) < w->since_ns + LOOK_AGAIN_NS;
             instances |= status.state != HOLDING_HELD || may_await_reset ? check->instances : 0;
@@ -405,7 +495,7 @@ static bool run_outage(struct waiting *w)
     uint64_t instances = 0;
     bool has_watch = false;
     ARRAY_EACH (check, w->journal->holding_checks) {
-        if ((*check)->app->has_final_outage) {
+        if ((*check)->app->has_final_outage && !finding_of(w, check)->is_final) {
             instances |= look_at_instances(w->t, (*check)->instances);
             has_watch |= (*check)->holding.kind != HOLDING_LEASED;
         }
@@ -424,8 +514,7 @@ static bool run_outage(struct waiting *w)
 static bool isolate_one(struct waiting *w, size_t instance)
 {
     const int64_t ttl_ns = longest_ttl(w, bit(instance));
-    if (!is_all_held(w) || ttl_ns == 0 || ttl_ns > w->limit_ns ||
-        look_at_instances(w->t, bit(instance)) == 0) {
+    if (ttl_ns == 0 || ttl_ns > w->limit_ns || look_at_instances(w->t, bit(instance)) == 0) {
         return true;
     }
     const size_t fault = begin_outage(w, bit(instance));
@@ -474,6 +563,32 @@ static bool isolate_each(struct waiting *w)
     return true;
 }
 
+/* Leaves each check with its first failure, and adds a check for each second one. */
+static void conclude(const struct waiting *w, bool has_served)
+{
+    const size_t count = w->journal->holding_checks.count;
+    for (size_t i = 0; i < count; i++) {
+        struct holding_check *check = w->journal->holding_checks.items[i];
+        const struct finding *finding = &w->findings[i];
+        if (finding->has_failed && finding->is_final &&
+            check->status.state != finding->first.status.state && w->journal->settle.done) {
+            struct holding_check *second = mem_alloc(w->t->mem, sizeof(*second));
+            *second = *check;
+            *PUSH(w->t, w->journal->holding_checks) = second;
+        }
+        if (finding->has_failed) {
+            *check = finding->first;
+        } else {
+            take_tail(w, check);
+        }
+        /* A member that has not recovered may be the one that the instance needs. */
+        if ((!has_served && !finding->has_failed) ||
+            (!w->journal->settle.done && check->status.state != HOLDING_HELD)) {
+            check->status.state = HOLDING_NO_CLUSTER;
+        }
+    }
+}
+
 void holdings_await(const struct phase_host *host, int64_t began_ns)
 {
     struct timeline *t = host->timeline;
@@ -482,19 +597,12 @@ void holdings_await(const struct phase_host *host, int64_t began_ns)
                         .journal = t->journal,
                         .healed_ns = began_ns,
                         .limit_ns = MAX(RECOVERY_FURTHER_NS, t->s->settle_ns)};
+    w.findings = mem_zalloc(t->mem, w.journal->holding_checks.count + 1, sizeof(*w.findings));
     if (count_in_state(&w, HOLDING_NO_CLUSTER) == 0 || !t->s->settle) {
         return;
     }
     w.request = final_request_new(t, "holds");
     journal_add_row(w.journal, ROW_PLAIN, "settle", "no fault is left; checks `holds`");
-    const bool has_served = await_all(&w, began_ns) && isolate_each(&w) &&
-                            (!is_all_held(&w) || run_outage(&w)) &&
-                            (!is_all_held(&w) || recheck(&w));
-    ARRAY_EACH (check, w.journal->holding_checks) {
-        (*check)->tail = app_process_tail(&t->instances[(*check)->status.instance].process);
-        /* A member that has not recovered may be the one that the instance needs. */
-        if (!has_served || (!w.journal->settle.done && (*check)->status.state != HOLDING_HELD)) {
-            (*check)->status.state = HOLDING_NO_CLUSTER;
-        }
-    }
+    conclude(&w, await_all(&w, began_ns) && isolate_each(&w) && run_outage(&w) &&
+                     (!is_any_left(&w) || recheck(&w)));
 }

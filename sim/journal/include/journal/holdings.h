@@ -61,6 +61,7 @@ struct holding_check {
     uint64_t instances;
     struct holding_status status;
     int64_t waited_ns;
+    int64_t failed_ns;     /* when the run stopped waiting for it */
     int64_t present_ns;    /* since when each read has found its leased keys; 0: the last has not */
     bool was_present;      /* some read has */
     bool has_lapsed;       /* after that */
@@ -68,6 +69,14 @@ struct holding_check {
     bool was_outdated;     /* when the final outage began */
     const char *tail;      /* the last lines of status.instance, before it was shut down */
 };
+
+/* True if both are about the same kind and prefix of one application. */
+static inline bool holding_checks_are_siblings(const struct holding_check *a,
+                                               const struct holding_check *b)
+{
+    return a->app == b->app && a->holding.kind == b->holding.kind &&
+           slice_eq(a->holding.prefix, b->holding.prefix);
+}
 
 /* held_watches.c */
 struct watch_times {
@@ -92,10 +101,13 @@ struct holding_status leased_status(const struct journal *journal, uint64_t inst
 void leased_check_update(const struct journal *journal, struct holding_check *check,
                          const void *response, int64_t since_ns);
 
-/* holding_text.c: for the states that are failures. */
+/* holding_text.c */
+/* Returns the word for JSON and fingerprints. */
+const char *holding_state_name(enum holding_state state);
 /* Returns the beginning of a key, for a message. */
 const char *holding_short_key(struct journal *journal, struct slice key);
-/* Returns what is wrong and since when, as a sentence about the instance or the application. */
+/* Returns what is wrong and since when, as a sentence about the instance or the application. The
+ * state has to be a failure. */
 const char *holding_complaint(struct journal *journal, const struct app_spec *app,
                               const struct holding *holding, const struct holding_status *status);
 /* Returns how it was lost. */

@@ -314,6 +314,23 @@ static void test_a_canary_has_to_succeed_before_the_faults_and_after_them(void *
     assert_null(strstr(output, "all faults began before"));
 }
 
+static void test_a_loss_that_holds_reports_is_no_second_failure(void **state)
+{
+    (void)state;
+    write_scenario("holds: {watch: a}", CRASH, "");
+    write_file("w.sh", WATCH_ONCE "; sleep 9999");
+    write_file("known", "application/holds/w/watch-a-*\napplication/holds/w/leased-b-*\n");
+    pass_with_options("--known known --app w='bash w.sh'", EXEMPTION_FAILED_HOLDS);
+    EXEMPTED(EXEMPTION_FAILED_HOLDS);
+    write_scenario("holds: {leased: b}", CRASH, "");
+    write_file("w.sh",
+               "quoratectl put b 1 --lease=$(quoratectl lease grant 2 | cut -d' ' -f2)\n" WATCH_ONCE
+               "; sleep 9999");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh' --known known"), 6);
+    assert_says("it has had no watch");
+    BEYOND(EXEMPTION_FAILED_HOLDS);
+}
+
 #define KEEPS_A1 "quoratectl watch a1 & "
 
 static void test_a_part_of_a_prefix_may_be_closed_before_a_fault(void **state)
@@ -567,6 +584,7 @@ int main(void)
         cmocka_unit_test(test_the_rule_is_unchecked_if_the_calls_cannot_be_read),
         cmocka_unit_test(test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss),
         cmocka_unit_test(test_a_canary_has_to_succeed_before_the_faults_and_after_them),
+        cmocka_unit_test(test_a_loss_that_holds_reports_is_no_second_failure),
         cmocka_unit_test(test_a_part_of_a_prefix_may_be_closed_before_a_fault),
         cmocka_unit_test(test_a_mirror_is_stale_after_a_restore_until_it_reads_again),
         cmocka_unit_test(test_a_restart_has_to_keep_the_number_of_watched_parts),

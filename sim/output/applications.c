@@ -1,9 +1,11 @@
 /* What the output and the results file say about the user's own programs. */
+#include "base/each.h"
 #include "base/json.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "figures/app_calls.h"
 #include "impl.h"
+#include "journal/held_spans.h"
 
 #define GOALS_SHOWN 5
 #define CALL_SLOTS  400 /* into which a results file divides the timeline */
@@ -186,9 +188,30 @@ static void save_marks(const struct journal *journal, size_t instance, const cha
     }
 }
 
+static void save_holdings(const struct journal *journal, size_t instance, struct resultdb *store,
+                          int64_t number)
+{
+    static const char *const words[] = {
+        [HELD_YES] = "held", [HELD_SKIPPED] = "skipped", [HELD_LOST] = "lost"};
+    const struct held_lines lines = held_lines_of(journal, instance);
+    ARRAY_EACH (line, lines) {
+        ARRAY_EACH (span, line->spans) {
+            RESULTDB_ROW(store, RESULTDB_AVAILABILITY, resultdb_int(number),
+                         resultdb_text(journal->instances[instance].name),
+                         resultdb_text(line->name),
+                         resultdb_int(journal_time(journal, span->from_ns)),
+                         resultdb_int(journal_time(journal, span->to_ns)),
+                         resultdb_text(span->state == HELD_YES ? "served" : "failed"),
+                         resultdb_text(words[span->state]));
+        }
+    }
+}
+
+/* A report shows the lines of an instance in the order in which they are stored. */
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number)
 {
     for (size_t i = 0; i < journal->instance_count; i++) {
+        save_holdings(journal, i, store, number);
         save_marks(journal, i, "calls", MARK_SERVED | MARK_UNSERVED, store, number);
         save_marks(journal, i, "lost leases", MARK_LOST_LEASE, store, number);
         save_marks(journal, i, "canceled watches", MARK_CANCELED_WATCH, store, number);

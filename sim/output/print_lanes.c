@@ -1,32 +1,19 @@
-/* The diagram in the output of a run: a column for each interval of time and a line for each
- * member, and below them the predicted and the observed availability of writes. */
-#include "impl.h"
+/* The diagram in the output of a run: a column for each interval of time, lines for each instance
+ * and member, and below them the predicted and the observed availability of writes. */
+#include "lanes.h"
 
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "diagnosis/diagnosis.h"
-#include "figures/app_calls.h"
 #include "figures/no_space.h"
 #include "journal/fault_ends.h"
 
 #define MINUTE_NS (60 * SEC_NS)
 #define HOUR_NS   (60 * MINUTE_NS)
-#define LANE_MAX  72
 #define NAME_MIN  9
-#define NAME_MAX  24 /* columns for the name of a member; a longer one has a line of its own */
-
-/* The kinds of lines. Each has letters of its own. */
-enum lane_kind {
-    LANE_MEMBER,
-    LANE_INSTANCE,
-    LANE_CALLS,
-    LANE_PREDICTED,
-    LANE_OBSERVED,
-    LANE_STALL,
-    LANE_KINDS
-};
+#define NAME_MAX  24 /* columns for the name of a line; a longer one has a line of its own */
 
 static const struct {
     enum lane_kind kind;
@@ -48,6 +35,11 @@ static const struct {
               {LANE_INSTANCE, 'p', "paused"},
               {LANE_INSTANCE, 'x', "down"},
               {LANE_INSTANCE, '-', "never started"},
+              {LANE_HELD, '=', "held"},
+              {LANE_HELD, '~', "part of the time"},
+              {LANE_HELD, '.', "not held"},
+              {LANE_HELD, 's', "has skipped revisions"},
+              {LANE_HELD, 'x', "lost for good"},
               {LANE_CALLS, '=', "served"},
               {LANE_CALLS, '~', "some failed"},
               {LANE_CALLS, 'x', "not served"},
@@ -63,22 +55,30 @@ static const struct {
               {LANE_OBSERVED, 'x', "not served"},
               {LANE_OBSERVED, '?', "still waiting"}};
 
-#define LEGEND_COUNT (sizeof(legend) / sizeof(legend[0]))
-
-struct lanes {
-    int64_t step_ns;
-    size_t count;
-    size_t timed; /* how many of the columns belong to the timeline; the others show a stall */
-    int name;     /* width of the members' names, in columns */
-    bool used[LEGEND_COUNT];
-};
-
-/* Returns the end of the timeline, or that of a stall after it. */
-static int64_t chart_end_ns(const struct journal *journal)
+/* Returns the worst failure if the diagram may have to go on after the timeline to show it. */
+static const struct failure *late_failure(const struct journal *journal)
 {
     const struct failure *f = journal_worst_failure(journal);
-    if (f == NULL || f->verdict != VERDICT_STALLED || journal->end_ns <= journal->zero_ns) {
+    const bool is_late =
+        f != NULL && (f->verdict == VERDICT_STALLED || f->row == rule_at(RULE_APPLICATION_HOLDS));
+    return is_late && journal->end_ns > journal->zero_ns ? f : NULL;
+}
+
+/* Returns the end of the timeline, that of a stall after it, or a time after a later loss. */
+static int64_t chart_end_ns(const struct journal *journal)
+{
+    const struct failure *f = late_failure(journal);
+    if (f == NULL) {
         return journal->end_ns;
+    }
+    if (f->verdict != VERDICT_STALLED) {
+        int64_t end_ns = f->origin.to_ns;
+        ARRAY_EACH (fault, journal->faults) {
+            end_ns = fault->from_ns <= f->origin.to_ns ? MAX(end_ns, fault->to_ns) : end_ns;
+        }
+        end_ns += (end_ns - journal->zero_ns) / 8;
+        return f->origin.to_ns > journal->end_ns ? MIN(end_ns, journal_now(journal))
+                                                 : journal->end_ns;
     }
     const struct diagnosis *d = diagnosis_of(journal, f);
     const int64_t end_ns = MIN(d->origin.to_ns, journal_now(journal));
@@ -99,7 +99,7 @@ static struct lanes lanes_of(const struct journal *journal)
         2 * HOUR_NS, 6 * HOUR_NS,   12 * HOUR_NS,  24 * HOUR_NS};
     int64_t whole = chart_end_ns(journal) - journal->zero_ns;
     int64_t days = whole / (LANE_MAX * 24 * HOUR_NS) + 1;
-    struct lanes lanes = {.step_ns = days * 24 * HOUR_NS, .name = NAME_MIN};
+    struct lanes lanes = {.journal = journal, .step_ns = days * 24 * HOUR_NS};
     for (size_t i = sizeof(steps) / sizeof(steps[0]); i > 0; i--) {
         if (whole / steps[i - 1] < LANE_MAX) {
             lanes.step_ns = steps[i - 1];
@@ -107,19 +107,10 @@ static struct lanes lanes_of(const struct journal *journal)
     }
     lanes.count = count_columns(whole, lanes.step_ns);
     lanes.timed = count_columns(journal->end_ns - journal->zero_ns, lanes.step_ns);
-    for (size_t i = 0; i < journal->member_count; i++) {
-        int columns = (int)print_columns(slice_str(journal->members[i].spec->name));
-        lanes.name = columns > lanes.name ? columns : lanes.name;
-    }
-    for (size_t i = 0; i < journal->s->instance_count; i++) {
-        int columns = (int)strlen(journal->s->instances[i].name);
-        lanes.name = columns > lanes.name ? columns : lanes.name;
-    }
-    lanes.name = lanes.name < NAME_MAX ? lanes.name : NAME_MAX;
     return lanes;
 }
 
-static void print_scale(struct printing *t, const struct lanes *lanes)
+static void print_scale(struct printing *t, const struct lanes *lanes, int name_columns)
 {
     struct buf line;
     buf_init(&line, t->journal->mem);
@@ -133,7 +124,7 @@ static void print_scale(struct printing *t, const struct lanes *lanes)
             buf_add_str(&line, text);
         }
     }
-    buf_printf(t->out, "\n%*s%s\n", lanes->name + 3, "", buf_cstr(&line));
+    buf_printf(t->out, "\n%*s%s\n", name_columns + 3, "", buf_cstr(&line));
     buf_fini(&line);
 }
 
@@ -147,16 +138,11 @@ static char role_letter(const struct role_change *r)
     return r->down ? 'x' : letters[r->role];
 }
 
-static void print_lane(struct printing *t, struct lanes *lanes, enum lane_kind kind,
-                       const char *name, const char *lane)
+char *lanes_add(struct lanes *lanes, enum lane_kind kind, const char *name)
 {
-    for (size_t i = 0; i < LEGEND_COUNT; i++) {
-        lanes->used[i] |= legend[i].kind == kind && strchr(lane, legend[i].letter) != NULL;
-    }
-    int columns = (int)print_columns(slice_str(name));
-    bool alone = columns > lanes->name;
-    buf_printf(t->out, "  %s%s%*s %s\n", name, alone ? "\n  " : "",
-               lanes->name - (alone ? 0 : columns), "", lane);
+    struct lane *lane = ARRAY_PUSH(lanes->journal->mem, lanes->lines);
+    *lane = (struct lane){.kind = kind, .name = name};
+    return lane->letters;
 }
 
 /* Returns the letter of a member whose process has not reported a role, as a proxy never does. */
@@ -202,14 +188,14 @@ static void mark_brief_faults(const struct journal *journal, const struct lanes 
     }
 }
 
-/* Writes the line of a member: its role in the middle of the interval of each column. */
-static void print_member(struct printing *t, struct lanes *lanes, size_t member)
+/* Adds the line of a member: its role in the middle of the interval of each column. */
+static void add_member(struct lanes *lanes, size_t member)
 {
-    const struct journal *journal = t->journal;
-    char lane[LANE_MAX + 1];
+    const struct journal *journal = lanes->journal;
+    char *lane = lanes_add(lanes, LANE_MEMBER, journal->members[member].spec->name);
     bool announced = journal->members[member].spec->listed;
     for (size_t i = 0; i < lanes->count; i++) {
-        int64_t at = journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
+        int64_t at = lanes_time(lanes, i) + lanes->step_ns / 2;
         char letter =
             announced || (journal->members[member].added && journal->members[member].added_ns <= at)
                 ? '-'
@@ -228,92 +214,39 @@ static void print_member(struct printing *t, struct lanes *lanes, size_t member)
         }
         lane[i] = is_paused(journal, member, at) ? 'p' : lane[i];
     }
-    /* A long stall makes the columns wider than the faults that led to it. */
+    /* A late failure makes the columns wider than the faults that led to it. */
     if (lanes->count > lanes->timed) {
         mark_brief_faults(journal, lanes, member, lane);
     }
-    lane[lanes->count] = '\0';
-    print_lane(t, lanes, LANE_MEMBER, journal->members[member].spec->name, lane);
 }
 
-static void print_instance(struct printing *t, struct lanes *lanes, size_t instance)
-{
-    static const char letters[] = {[INSTANCE_DOWN] = 'x',
-                                   [INSTANCE_STARTING] = 's',
-                                   [INSTANCE_READY] = 'r',
-                                   [INSTANCE_LEADING] = 'L',
-                                   [INSTANCE_PAUSED] = 'p'};
-    const struct journal *journal = t->journal;
-    const struct instance_event *events = journal->instance_events.items;
-    char lane[LANE_MAX + 1] = "";
-    char letter = '-';
-    for (size_t i = 0, k = 0; i < lanes->count; i++) {
-        int64_t at = journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
-        for (; k < journal->instance_events.count && events[k].time_ns <= at; k++) {
-            if (events[k].instance == instance) {
-                letter = letters[events[k].state];
-            }
-        }
-        lane[i] = letter;
-    }
-    print_lane(t, lanes, LANE_INSTANCE, journal->instances[instance].name, lane);
-}
-
-static char calls_letter(unsigned marks)
-{
-    if ((marks & MARK_LOST_LEASE) != 0) {
-        return '!';
-    }
-    if ((marks & MARK_CANCELED_WATCH) != 0) {
-        return 'w';
-    }
-    static const char letters[] = {
-        [0] = ' ', [MARK_SERVED] = '=', [MARK_UNSERVED] = 'x', [MARK_SERVED | MARK_UNSERVED] = '~'};
-    return letters[marks];
-}
-
-static void print_calls(struct printing *t, struct lanes *lanes, size_t instance, const char *name)
-{
-    uint8_t marks[LANE_MAX];
-    char lane[LANE_MAX + 1] = "";
-    if (!app_marks_of(t->journal, instance, lanes->step_ns, marks, lanes->count)) {
-        return;
-    }
-    for (size_t i = 0; i < lanes->count; i++) {
-        lane[i] = calls_letter(marks[i]);
-    }
-    print_lane(t, lanes, LANE_CALLS, name, lane);
-}
-
-static void print_predicted(struct printing *t, struct lanes *lanes)
+static void add_predicted(struct lanes *lanes)
 {
     static const char letters[] = {
         [ORACLE_MAY] = '~', [ORACLE_CANNOT] = 'x', [ORACLE_MUST] = '=', [ORACLE_ELECTING] = 'e'};
-    const struct no_space periods = no_space_of(t->journal);
-    char lane[LANE_MAX + 1];
+    const struct no_space periods = no_space_of(lanes->journal);
+    char *lane = lanes_add(lanes, LANE_PREDICTED, "predicted");
     for (size_t i = 0; i < lanes->timed; i++) {
-        int64_t at = t->journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
-        at = at < t->journal->end_ns ? at : t->journal->end_ns - 1;
-        lane[i] = letters[print_state_at(&t->journal->oracle.predicted, at)];
+        int64_t at = lanes->journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
+        at = at < lanes->journal->end_ns ? at : lanes->journal->end_ns - 1;
+        lane[i] = letters[print_state_at(&lanes->journal->oracle.predicted, at)];
         lane[i] = lane[i] == '=' && no_space_during(&periods, at, at + 1) > 0 ? 'n' : lane[i];
     }
-    mem_free(t->journal->mem, periods.items);
-    lane[lanes->timed] = '\0';
-    print_lane(t, lanes, LANE_PREDICTED, "predicted", lane);
+    mem_free(lanes->journal->mem, periods.items);
 }
 
-/* Writes the line of observed availability: for the writes sent in each column's interval, whether
+/* Adds the line of observed availability: for the writes sent in each column's interval, whether
  * most of them were served within the length of one interval, later, or not at all. */
-static void print_observed(struct printing *t, struct lanes *lanes)
+static void add_observed(struct lanes *lanes)
 {
     char lane[LANE_MAX + 1];
     size_t served[LANE_MAX] = {0};
     size_t late[LANE_MAX] = {0};
     size_t failed[LANE_MAX] = {0};
     bool waiting[LANE_MAX] = {false};
-    for (size_t i = 0; i < t->journal->ops.count; i++) {
-        const struct op *op = &t->journal->ops.items[i];
-        int64_t column = journal_time(t->journal, op->call_ns) / lanes->step_ns;
+    for (size_t i = 0; i < lanes->journal->ops.count; i++) {
+        const struct op *op = &lanes->journal->ops.items[i];
+        int64_t column = journal_time(lanes->journal, op->call_ns) / lanes->step_ns;
         if (op->service != SERVICE_WRITES || !op->usual || op->settling || column < 0 ||
             column >= (int64_t)lanes->timed) {
             continue;
@@ -337,22 +270,39 @@ static void print_observed(struct printing *t, struct lanes *lanes)
                                                     : ' ';
         any = any || lane[i] != ' ';
     }
-    lane[lanes->timed] = '\0';
     if (any) {
-        print_lane(t, lanes, LANE_OBSERVED, "observed", lane);
+        memcpy(lanes_add(lanes, LANE_OBSERVED, "observed"), lane, lanes->timed);
     }
 }
 
 /* Marks the interval of a stall that reaches past the timeline. */
-static void print_stall(struct printing *t, struct lanes *lanes)
+static void add_stall(struct lanes *lanes)
 {
-    const struct journal *journal = t->journal;
+    const struct journal *journal = lanes->journal;
     const int64_t from_ns = diagnosis_of(journal, journal_worst_failure(journal))->origin.from_ns;
-    char lane[LANE_MAX + 1] = "";
+    char *lane = lanes_add(lanes, LANE_MARK, "stall");
     for (size_t i = 0; i < lanes->count; i++) {
-        lane[i] = (int64_t)(i + 1) * lanes->step_ns >= journal_time(journal, from_ns) ? '^' : ' ';
+        lane[i] = lanes_time(lanes, i + 1) >= from_ns ? '^' : ' ';
     }
-    print_lane(t, lanes, LANE_STALL, "stall", lane);
+}
+
+/* Marks the faults that begin after the timeline, which are those of the final outage. */
+static void add_final_outage(struct lanes *lanes)
+{
+    char *lane = NULL;
+    ARRAY_EACH (fault, lanes->journal->faults) {
+        if (fault->from_ns <= lanes->journal->end_ns || fault->instance_links == 0) {
+            continue;
+        }
+        for (size_t i = 0; i < lanes->count; i++) {
+            if (fault->from_ns < lanes_time(lanes, i + 1) && fault->to_ns > lanes_time(lanes, i)) {
+                lane = lane != NULL
+                           ? lane
+                           : memset(lanes_add(lanes, LANE_MARK, "final outage"), ' ', lanes->count);
+                lane[i] = '^';
+            }
+        }
+    }
 }
 
 static bool has_load(const struct journal *journal)
@@ -365,20 +315,39 @@ static bool has_load(const struct journal *journal)
     return false;
 }
 
+static bool is_letter_used(const struct lanes *lanes, enum lane_kind kind, char letter)
+{
+    ARRAY_EACH (lane, lanes->lines) {
+        if (lane->kind == kind && strchr(lane->letters, letter) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Explains the letters that the lines of this kind have. */
 static void print_legend(struct printing *t, const struct lanes *lanes, enum lane_kind kind)
 {
-    static const char *const titles[] = {
-        "", "instances: ", "their calls: ", "predicted writes: ", "observed writes: ", ""};
-    const char *title = kind == LANE_OBSERVED && has_load(t->journal)
-                            ? "observed writes, without `load`: "
-                            : titles[kind];
+    static const char *const titles[LANE_KINDS] = {[LANE_MEMBER] = "members: ",
+                                                   [LANE_INSTANCE] = "instances: ",
+                                                   [LANE_HELD] = "what they hold: ",
+                                                   [LANE_CALLS] = "their calls: ",
+                                                   [LANE_PREDICTED] = "predicted writes: ",
+                                                   [LANE_OBSERVED] = "observed writes: "};
+    const char *title = titles[kind];
+    if (kind == LANE_OBSERVED && has_load(t->journal)) {
+        title = "observed writes, without `load`: ";
+    } else if (kind == LANE_CALLS && lanes->count > lanes->timed) {
+        title = "their calls, until the scenario ends: ";
+    } else if (kind == LANE_MEMBER && lanes->lines.items[0].kind == LANE_MEMBER) {
+        title = "";
+    }
     char step[32];
     duration_format(step, sizeof(step), lanes->step_ns);
     buf_clear(&t->scratch);
-    for (size_t i = 0; i < LEGEND_COUNT; i++) {
+    for (size_t i = 0; i < COUNT(legend); i++) {
         const char *meaning = legend[i].meaning;
-        if (legend[i].kind == kind && lanes->used[i]) {
+        if (legend[i].kind == kind && is_letter_used(lanes, kind, legend[i].letter)) {
             buf_printf(&t->scratch, "%s%c %s%s", t->scratch.len > 0 ? ", " : title,
                        legend[i].letter, meaning, meaning[strlen(meaning) - 1] == ' ' ? step : "");
         }
@@ -388,37 +357,78 @@ static void print_legend(struct printing *t, const struct lanes *lanes, enum lan
     }
 }
 
-void print_lanes(struct printing *t)
+/* Adds the instances of the user's services, or else those of tools and load balancers. */
+static void add_instances(struct lanes *lanes, bool of_services)
 {
-    const struct journal *journal = t->journal;
-    struct lanes lanes = lanes_of(journal);
-    if (lanes.count == 0) {
-        return;
+    const struct scenario *s = lanes->journal->s;
+    for (size_t i = 0; i < s->instance_count; i++) {
+        const size_t app = s->instances[i].app;
+        if ((s->apps[app].tool == APP_NO_TOOL && !app_serves_load(s, app)) == of_services) {
+            lanes_add_instance(lanes, i);
+        }
     }
-    print_scale(t, &lanes);
+}
+
+static void add_lines(struct lanes *lanes, bool has_prediction)
+{
+    const struct journal *journal = lanes->journal;
+    add_instances(lanes, true);
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
         if (m->spec->listed || m->added || (m->scripted && m->ever_started)) {
-            print_member(t, &lanes, i);
+            add_member(lanes, i);
         }
     }
-    for (size_t i = 0; i < journal->s->instance_count; i++) {
-        print_instance(t, &lanes, i);
-        print_calls(t, &lanes, i, "  calls");
-    }
+    add_instances(lanes, false);
     if (journal->instance_count > journal->s->instance_count) {
-        print_calls(t, &lanes, journal->s->instance_count, "app calls");
+        lanes_add_calls(lanes, journal->s->instance_count, "app calls");
     }
     if (journal->member_count > 0) {
-        if (t->story) {
-            print_predicted(t, &lanes);
+        if (has_prediction) {
+            add_predicted(lanes);
         }
-        print_observed(t, &lanes);
+        add_observed(lanes);
     }
-    if (lanes.count > lanes.timed) {
-        print_stall(t, &lanes);
+    if (lanes->count > lanes->timed && late_failure(journal)->verdict == VERDICT_STALLED) {
+        add_stall(lanes);
+    } else if (lanes->count > lanes->timed) {
+        add_final_outage(lanes);
     }
-    for (enum lane_kind kind = 0; kind < LANE_KINDS; kind++) {
-        print_legend(t, &lanes, kind);
+}
+
+static void print_lane(struct printing *t, const struct lane *lane, int name_columns)
+{
+    const int columns = (int)print_columns(slice_str(lane->name));
+    const bool alone = columns > name_columns;
+    const bool is_cut = lane->kind == LANE_HELD && columns > NAME_MAX + LANE_MAX; /* it is ASCII */
+    buf_printf(t->out, "  %.*s%s%s%*s %s\n",
+               is_cut ? NAME_MAX + LANE_MAX - 3 : (int)strlen(lane->name), lane->name,
+               is_cut ? "..." : "", alone ? "\n  " : "", name_columns - (alone ? 0 : columns), "",
+               lane->letters);
+}
+
+void print_lanes(struct printing *t)
+{
+    struct lanes lanes = lanes_of(t->journal);
+    if (lanes.count == 0) {
+        return;
     }
+    add_lines(&lanes, t->story);
+    int name_columns = NAME_MIN;
+    ARRAY_EACH (lane, lanes.lines) {
+        const int columns = (int)print_columns(slice_str(lane->name));
+        name_columns = MAX(name_columns, MIN(columns, NAME_MAX));
+    }
+    print_scale(t, &lanes, name_columns);
+    ARRAY_EACH (lane, lanes.lines) {
+        print_lane(t, lane, name_columns);
+    }
+    uint64_t explained = 0;
+    ARRAY_EACH (lane, lanes.lines) {
+        if ((explained & bit(lane->kind)) == 0) {
+            print_legend(t, &lanes, lane->kind);
+        }
+        explained |= bit(lane->kind);
+    }
+    mem_free(t->journal->mem, lanes.lines.items);
 }

@@ -1,6 +1,7 @@
 /* The instances of applications on a run's page: a lane for each, and their lines between the
  * faults. */
 #include "base/each.h"
+#include "base/macros.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "impl.h"
@@ -142,9 +143,12 @@ static void read_bands(struct report_file *file, struct report *r)
             band = ARRAY_PUSH(r->mem, r->instance_bands);
             *band = (struct band){.service = name, .source = source};
         }
-        *ARRAY_PUSH(r->mem, band->spans) = (struct band_span){
-            sqlite3_column_int64(query, 2), sqlite3_column_int64(query, 3),
+        const struct band_span span = {
+            sqlite3_column_int64(query, 2), MIN(sqlite3_column_int64(query, 3), r->to_ns),
             sqlite3_column_int(query, 4) != 0 ? "served" : "failed", *words != '\0' ? words : NULL};
+        if (span.from_ns < span.to_ns) {
+            *ARRAY_PUSH(r->mem, band->spans) = span;
+        }
     }
 }
 

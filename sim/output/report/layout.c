@@ -1,5 +1,5 @@
-/* Lays out the figure from top to bottom: members, voters, availability, clients, then faults,
- * commands and violations. */
+/* Lays out the figure from top to bottom: applications, members, voters, availability, clients,
+ * then faults, commands and violations. */
 #include "base/text.h"
 #include "chart.h"
 
@@ -128,7 +128,8 @@ static void lay_band(struct layout *f, const struct band *band)
             }
         }
     }
-    chart_put(&f->small, CHART_LEFT - 10, f->y + BAND_HEIGHT / 2, band->source);
+    chart_put(&f->small, CHART_LEFT - 10, f->y + BAND_HEIGHT / 2,
+              text_fit_name(f->r->mem, band->source, FONT_SMALL, CHART_LEFT - 30));
     f->y += BAND_PITCH;
 }
 

@@ -576,11 +576,11 @@ bool scenario_draws_faults(const struct scenario *s)
 }
 
 bool scenario_draws_kind(const struct scenario *s, enum nemesis_kind kind,
-                         const struct app_commands *commands)
+                         const struct app_commands *options)
 {
     const struct nemesis_spec *spec = &s->nemesis[kind];
     const bool kills = kind == NEMESIS_CRASH || kind == NEMESIS_POWER_OFF;
     return spec->mean_ns != 0 &&
            (!kills || !spec->spares_members ||
-            (spec->instances & scenario_killable_instances(s, commands)) != 0);
+            (spec->instances & scenario_killable_instances(s, options)) != 0);
 }

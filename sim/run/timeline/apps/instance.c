@@ -13,6 +13,8 @@
 #define CHILDREN_STOP_NS (2 * SEC_NS)
 /* A leader that was paused has this long to notice it and yield. */
 #define WAKING_NS SEC_NS
+/* After a pause, it needs at most this long to read a response from before that. */
+#define CATCH_UP_NS (100 * MS_NS)
 /* A process that exits with an error within this time has failed to start. */
 #define START_NS SEC_NS
 
@@ -103,6 +105,13 @@ static void on_awake(struct engine_event *event)
     }
 }
 
+static void begin_waking(struct instance *instance, int64_t grace_ns)
+{
+    instance->resumed = timeline_of(instance)->journal->instance_events.count;
+    instance->caught_up_ns = 0;
+    set_timer(instance, &instance->waking, grace_ns, on_awake);
+}
+
 static bool says(const struct instance *instance, enum app_sign sign, const char *line)
 {
     return instance->app->patterns[sign] != NULL &&
@@ -126,6 +135,10 @@ static bool read_signs(struct instance *instance, const char *line)
         view->led_since_ns = leads ? view->led_since_ns : journal_now(t->journal);
         if (waking) {
             confirm_lead(instance);
+        } else if (journal_now(t->journal) < instance->caught_up_ns) {
+            /* It may have won just before the pause, and no program can check and print at once. */
+            begin_waking(instance, instance->caught_up_ns - CATCH_UP_NS + WAKING_NS -
+                                       journal_now(t->journal));
         }
     }
     if (ready == instance->ready && leads == instance->leads &&
@@ -383,9 +396,10 @@ void instance_resume(struct instance *instance)
     }
     instance->paused = false;
     instance_end_faults(instance, FAULT_PAUSED);
-    instance->resumed = timeline_of(instance)->journal->instance_events.count;
     if (instance->leads) {
-        set_timer(instance, &instance->waking, WAKING_NS, on_awake);
+        begin_waking(instance, WAKING_NS);
+    } else {
+        instance->caught_up_ns = journal_now(timeline_of(instance)->journal) + CATCH_UP_NS;
     }
     note_state(instance);
     task_signal(instance->process.task, SIGNAL_RESUME);

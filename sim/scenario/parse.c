@@ -246,7 +246,7 @@ static void read_weight(struct parser *p, void *into, const struct tree *t)
 }
 
 static const struct key_rule rounds_keys[] = {
-    {"cases", NUMBER(IN(struct rounds_spec, cases), 1, CASES_MAX), "1..1024",
+    {"cases", NUMBER(IN(struct rounds_spec, cases), 1, CASES_MAX), "1..2048",
      "Number of cases that run in each round of a campaign; default: 1"},
     {"from", NUMBER(IN(struct rounds_spec, from), 1, 100), "1..100",
      "Latest round in which the first cases run; default: 1"},

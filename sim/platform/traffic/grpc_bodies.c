@@ -94,7 +94,7 @@ static void take_message(struct traffic *t, struct exchange *x, bool answer, str
     } else if (answer && !x->api->streams[1]) {
         x->has_response = true;
         buf_clear(&x->response);
-        buf_add(&x->response, message.ptr, t->reads_ahead ? 0 : message.len);
+        buf_add(&x->response, message.ptr, traffic_needs_response(t, x) ? message.len : 0);
     } else {
         observed_message(t, x, answer, message);
     }

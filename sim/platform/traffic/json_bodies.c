@@ -80,7 +80,7 @@ static void take_response(struct traffic *t, struct exchange *x, struct slice te
     struct buf message = {.mem = t->mem};
     const bool is_read =
         streams ? json_begins_with(text, "result", &inner) && convert(x, true, inner, &message)
-                : t->reads_ahead || convert(x, true, text, &message);
+                : !traffic_needs_response(t, x) || convert(x, true, text, &message);
     if (!is_read) {
         skip_message(t, x, true, text, WHY_RESPONSE);
     } else if (streams) {

@@ -31,6 +31,7 @@ static bool is_fault(const struct action *a)
     case ACTION_SAVE_DIR:
     case ACTION_BACKUP:
     case ACTION_UPGRADE:
+    case ACTION_CTL_VIA:
     case ACTION_RUNBOOK: return false;
     case ACTION_START: return a->dir != DIR_OWN;
     default: return true;

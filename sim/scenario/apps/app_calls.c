@@ -186,6 +186,12 @@ static void read_operation(struct parser *p, void *into, const struct tree *t)
     selector_of(into)->operation = choice >= 0 ? names[choice] : NULL;
 }
 
+static void read_succeeded(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"true"};
+    selector_of(into)->has_succeeded = value_choice(p, t, "`succeeded`", names, COUNT(names)) == 0;
+}
+
 static const struct key_rule keys[] = {
     {"from", read_from, "text",
      "Application or instance that makes the call, or `app` for the command after --; default: "
@@ -197,6 +203,8 @@ static const struct key_rule keys[] = {
     {"prefix", read_prefix, "text", "The beginning of a key of the call"},
     {"operation", read_operation, "=put | =delete | =get",
      "The first write of a Txn, whose key is then the only one; `get` if it has no write"},
+    {"succeeded", read_succeeded, "=true",
+     "Counts only the responses to a Txn whose comparison was true"},
     {"nth", NUMBER(IN_ACTION(call.call.nth), 1, UINT32_MAX), "1..4294967295",
      "Hits the Nth such call after the step fires; default: 1"},
     {"within", IN_ACTION(call.within_ns), "duration",
@@ -221,12 +229,16 @@ void call_step_read(struct parser *p, struct step_reading *r, const struct tree 
     if (!MAP_READ(p, t, "a call", keys, r) || p->m->count > before) {
         return;
     }
+    const bool is_txn = a->call.methods.count == 1 && strcmp(a->call.methods.items[0], "Txn") == 0;
     if (tree_get(t, "key") != NULL && tree_get(t, "prefix") != NULL) {
         diagnostic_add(p->m, t->at, "the call has both `key` and `prefix`; choose one");
     } else if (tree_get(t, "within") != NULL && a->within_ns == 0) {
         diagnostic_add(p->m, t->at, "`within` must be longer than 0s");
-    } else if (a->call.operation != NULL &&
-               (a->call.methods.count != 1 || strcmp(a->call.methods.items[0], "Txn") != 0)) {
+    } else if (a->call.has_succeeded && !(is_txn && call_fault_hits_response(fault))) {
+        diagnostic_add(p->m, t->at,
+                       "`succeeded` is known only for the response to a Txn; use `lose-response` "
+                       "or `delay-response` with `method: Txn`");
+    } else if (a->call.operation != NULL && !is_txn) {
         diagnostic_add(p->m, t->at,
                        "`operation` tells transactions apart; give the call `method: Txn`");
     }
@@ -267,8 +279,10 @@ void call_step_title(const struct scenario *s, const struct call_action *a, stru
         buf_printf(title, " number %llu", (unsigned long long)call->nth);
     }
     if (call->key != NULL) {
-        buf_printf(title, " of %s", call->key);
+        buf_add_str(title, " of ");
+        call_key_show(title, slice_str(call->key));
     }
+    buf_add_str(title, call->has_succeeded ? " that succeeds" : "");
     if (call->has_from) {
         buf_printf(title, " from %s", scenario_who_name(s, &call->from));
     }

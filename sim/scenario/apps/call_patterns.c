@@ -1,6 +1,7 @@
 /* Matches the calls of applications against the selectors of a scenario. */
 #include "scenario/app_call.h"
 
+#include "base/macros.h"
 #include "base/text.h"
 #include "scenario/key_operation.h"
 
@@ -16,6 +17,50 @@ void call_key_write(struct buf *out, struct slice key)
         } else {
             buf_add_u8(out, byte);
         }
+    }
+}
+
+#define ESCAPE_BYTES (sizeof("\\xNN") - 1)
+
+size_t call_key_character(struct slice text, uint8_t bytes[4])
+{
+    size_t count = 0;
+    uint64_t number = 0;
+    while (count < 4 && text.len >= ESCAPE_BYTES && slice_starts_with(text, "\\x") &&
+           slice_hex_to_u64(slice_of(text.ptr + 2, 2), &number) == 0) {
+        bytes[count++] = (uint8_t)number;
+        text = slice_from(text, ESCAPE_BYTES);
+    }
+    const size_t length = count > 0 ? slice_utf8_length(slice_of(bytes, count)) : 0;
+    const bool is_control =
+        length > 0 && (bytes[0] < ' ' || bytes[0] == 0x7F || (bytes[0] == 0xC2 && bytes[1] < 0xA0));
+    return is_control ? 0 : length;
+}
+
+/* False for `*` and `\`, and for the characters that look like none or like a blank, or that change
+ * the direction of a line. */
+static bool is_visible(struct slice character)
+{
+    static const char *const hidden[][2] = {
+        {"\u00A0", "\u00A0"}, {"\u00AD", "\u00AD"}, {"\u2000", "\u200B"}, {"\u200E", "\u200F"},
+        {"\u2028", "\u202F"}, {"\u205F", "\u206F"}, {"\uFEFF", "\uFEFF"}, {"\uFFF0", "\uFFFF"}};
+    for (size_t i = 0; i < COUNT(hidden); i++) {
+        if (slice_cmp(character, slice_str(hidden[i][0])) >= 0 &&
+            slice_cmp(character, slice_str(hidden[i][1])) <= 0) {
+            return false;
+        }
+    }
+    return character.len > 1;
+}
+
+void call_key_show(struct buf *out, struct slice text)
+{
+    while (text.len > 0) {
+        uint8_t bytes[4];
+        const struct slice character = slice_of(bytes, call_key_character(text, bytes));
+        const bool is_shown = is_visible(character);
+        buf_add_slice(out, is_shown ? character : slice_of(text.ptr, 1));
+        text = slice_from(text, is_shown ? character.len * ESCAPE_BYTES : 1);
     }
 }
 

@@ -6,7 +6,8 @@
 static const char *const suffixes[] = {[WHO_APP] = "",
                                        [WHO_APP_LEADER] = ".leader",
                                        [WHO_APP_FOLLOWER] = ".follower",
-                                       [WHO_APP_FOLLOWERS] = ".followers"};
+                                       [WHO_APP_FOLLOWERS] = ".followers",
+                                       [WHO_APP_SENDER] = ".sender"};
 
 int app_named_by(const struct scenario *s, const char *word)
 {
@@ -30,6 +31,30 @@ bool app_has_leaders(struct parser *p, size_t app, struct position at)
     return spec->patterns[SIGN_LEADS] != NULL;
 }
 
+static bool may_hit_call_of(const struct scenario *s, const struct action *a, size_t app)
+{
+    const struct who *from = &a->call.call.from;
+    if (a->kind != ACTION_CALL || !a->call.call.has_from) {
+        return a->kind == ACTION_CALL;
+    }
+    return from->kind != WHO_COMMAND &&
+           (from->kind == WHO_INSTANCE ? s->instances[from->member].app : from->member) == app;
+}
+
+static bool has_sender(struct parser *p, size_t app, struct position at)
+{
+    for (size_t i = 0; i < p->step && i < p->s->step_count; i++) {
+        if (may_hit_call_of(p->s, &p->s->steps[i].action, app)) {
+            return true;
+        }
+    }
+    diagnostic_add(p->m, at,
+                   "\"%s.sender\" is the instance whose call an earlier step has hit; put a step "
+                   "such as `delay-response: {from: %s}` above this one",
+                   p->s->apps[app].name, p->s->apps[app].name);
+    return false;
+}
+
 bool host_at(struct parser *p, const char *word, struct position at, struct who *out)
 {
     int index = app_named_by(p->s, word);
@@ -43,16 +68,18 @@ bool host_at(struct parser *p, const char *word, struct position at, struct who 
             return true;
         }
     }
-    for (enum who_kind kind = WHO_APP; kind <= WHO_APP_FOLLOWERS; kind++) {
+    for (enum who_kind kind = WHO_APP; kind <= WHO_APP_SENDER; kind++) {
         if (strcmp(word + strlen(app->name), suffixes[kind]) == 0) {
             *out = (struct who){
                 .kind = kind, .member = (size_t)index, .at = at, .word = text_copy(p->mem, word)};
-            return kind == WHO_APP || app_has_leaders(p, (size_t)index, at);
+            return kind == WHO_APP ||
+                   (kind == WHO_APP_SENDER ? has_sender(p, (size_t)index, at)
+                                           : app_has_leaders(p, (size_t)index, at));
         }
     }
     diagnostic_add(p->m, at,
                    "unknown instance \"%s\"; \"%s.\" must be followed by a number up to %llu, "
-                   "leader, follower or followers",
+                   "leader, follower, followers or sender",
                    word, app->name, (unsigned long long)app->count);
     return false;
 }

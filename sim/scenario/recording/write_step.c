@@ -64,6 +64,10 @@ static void add_wait(struct buf *out, const char *key, int64_t ns)
 
 void write_point(const struct scenario *s, const struct point *point, struct buf *out)
 {
+    if (point->variable != NULL) {
+        buf_printf(out, "\"${%s}\"", point->variable);
+        return;
+    }
     if (point->kind == POINT_ABSOLUTE) {
         write_duration(out, point->offset_ns);
         return;
@@ -96,7 +100,7 @@ static void add_trigger(const struct writer *w, size_t index)
         write_range(out, g->every.low, g->every.high);
     } else if (g->kind == TRIGGER_AT) {
         buf_add_str(out, "at: ");
-        write_duration(out, g->point.offset_ns);
+        write_point(w->s, &g->point, out);
     } else if (g->kind == TRIGGER_AFTER || g->dated) {
         add_point(w, index);
     }

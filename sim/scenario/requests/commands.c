@@ -112,6 +112,14 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
     }
 }
 
+void action_ctl_via(struct parser *p, void *into, const struct tree *t)
+{
+    struct step_reading *r = into;
+    if (action_begin(p, r, t, ACTION_CTL_VIA, "ctl-via") && strcmp(t->text, "none") != 0) {
+        value_whos(p, t, &r->step->action.ctl.via);
+    }
+}
+
 /* Sets the command of the step to two words: quoratectl's subcommand and its argument. */
 static void set_command(struct parser *p, struct ctl_action *ctl, const char *name,
                         struct word_part argument)

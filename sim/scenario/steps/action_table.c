@@ -126,6 +126,7 @@ const struct action_row action_rows[] = {
     /* It hits one connection of an application, so the cluster owes all other clients the same. */
     [ACTION_CALL] = {.key = "link", .failure = "call", .end = ENDS_BY_HEAL, .lasts = call_lasts},
     [ACTION_UPGRADE] = {.key = "upgrade"},
+    [ACTION_CTL_VIA] = {.key = "ctl-via", .end = ENDS_AFTER_FOR},
 };
 static_assert(sizeof(action_rows) / sizeof(action_rows[0]) == ACTION_KINDS,
               "each kind of action needs a row");

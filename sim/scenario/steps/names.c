@@ -216,6 +216,10 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
     case ACTION_DISCOVERY: buf_add_str(buf, "crash of the discovery service"); break;
     case ACTION_BACKUP: buf_printf(buf, "backup to %s", a->backup_path); break;
     case ACTION_UPGRADE: buf_add_str(buf, "upgrade of the chart"); break;
+    case ACTION_CTL_VIA:
+        buf_add_str(buf, a->ctl.via.count > 0 ? "send commands only to " : "hold commands back");
+        add_whos(s, &a->ctl.via, buf);
+        break;
     case ACTION_RUNBOOK: runbook_title(&a->runbook, buf); break;
     case ACTION_CALL: call_step_title(s, &a->call, buf); break;
     case ACTION_CLOCK:

@@ -313,6 +313,9 @@ static void check_companions(struct parser *p, struct step_reading *r)
     if (a->kind == ACTION_EXIT && r->when != NULL) {
         diagnostic_add(p->m, r->when->at, "`exit` already waits; put `when` into an earlier step");
     }
+    if (a->kind == ACTION_CTL_VIA && !r->step->duration.present) {
+        diagnostic_add(p->m, a->at, "`ctl-via` needs `for`: how long does it last (`for: 5s`)?");
+    }
     if (a->kind == ACTION_SAVE_DIR && r->step->label == NULL) {
         diagnostic_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
     }
@@ -362,6 +365,8 @@ static const struct key_rule own_keys[] = {
     {"ctl", action_ctl, "texts", "Runs an etcdctl command, using quoratectl"},
     {"via", keep_via, "texts",
      "Members that the command uses as endpoints; default: all running voters"},
+    {"ctl-via", action_ctl_via, "=none | texts",
+     "Until `for` ends, the commands of the steps above use only these members, or else wait"},
     {"host", keep_host, "text",
      "The machine or site where the command runs; default: a machine with the latencies of the "
      "first site"},

@@ -83,6 +83,7 @@ void relay_part_read(struct parser *p, void *into, const struct tree *t);
 void action_upgrade(struct parser *p, void *into, const struct tree *t);
 
 /* runbook.c */
+void action_ctl_via(struct parser *p, void *into, const struct tree *t);
 void action_backup(struct parser *p, void *into, const struct tree *t);
 void action_await_command(struct parser *p, void *into, const struct tree *t);
 void action_interrupt(struct parser *p, void *into, const struct tree *t);

@@ -44,6 +44,7 @@ static enum step_role role_of(const struct action *a, bool is_random)
     case ACTION_HEAL:
     case ACTION_EXIT:
     case ACTION_SAVE_DIR:
+    case ACTION_CTL_VIA:
     case ACTION_BACKUP: return ROLE_OTHER;
     case ACTION_CTL:
         return (is_random && !ctl_action_is(&a->ctl, "put", NULL)) || changes_cluster(&a->ctl)

@@ -15,6 +15,7 @@ bool is_fault(const struct action *action)
     case ACTION_EXIT:
     case ACTION_SAVE_DIR:
     case ACTION_UPGRADE:
+    case ACTION_CTL_VIA:
     case ACTION_BACKUP: return false;
     default: return true;
     }
@@ -130,6 +131,7 @@ static void find_victim(struct scene *scene)
     }
     switch (who->kind) {
     case WHO_INSTANCE: subject->instances = bit(who->member); break;
+    case WHO_APP_SENDER:
     case WHO_APP: subject->instances = app_instances(app); break;
     case WHO_APP_LEADER: subject->instances = leaders; break;
     default: subject->instances = app_instances(app) & ~leaders; break;

@@ -102,7 +102,7 @@ class Files(Case):
                 (16, "up to 16", lambda n: f"members: 1\nload: [{numbered('{name: g#},', n)}]"),
                 (16, "up to 16", lambda n: f"members: [{numbered('m#,', n)}]\nsites: {{{numbered('s#: [m#],', n)}}}"),
                 (4096, "more than 4096 steps", lambda n: f"members: 1\ntimeline: [{'{ctl: get a},' * n}]"),
-                (1024, "up to 1024 cases", lambda n: f"members: 1\nvary: {{v: 1..{n}}}\ntimeline: [{{ctl: 'get ${{v}}'}}]")):
+                (2048, "up to 2048 cases", lambda n: f"members: 1\nvary: {{v: 1..{n}}}\ntimeline: [{{ctl: 'get ${{v}}'}}]")):
             head = "version: 2\nscenario: s\nuntil: 1s\n"
             self.refuses("scenario check f", head + text(most), "ok", code=0)
             self.refuses("scenario check f", head + text(most + 1), words)

@@ -350,10 +350,11 @@ enum run_phase {
 /* What a step has done to the call of an application that it names. */
 struct call_hit {
     size_t count;    /* of its hits; 0: the call has not come */
-    int64_t time_ns; /* this and the next four are of the last hit */
+    int64_t time_ns; /* this and the next five are of the last hit */
     size_t instance; /* index in journal.instances */
     const char *method;
-    const char *keys; /* see journal/call_keys.h */
+    const char *keys;      /* see journal/call_keys.h */
+    const char *main_keys; /* the same, but of a Txn with writes only the key of the first */
     const char *member;
     uint64_t matches; /* how many such calls came after the step had last fired */
 };

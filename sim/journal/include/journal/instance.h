@@ -30,6 +30,7 @@ struct instance_view {
     int64_t ended_ns; /* when it ended by itself, if it has not run since; else NEVER_NS */
     int64_t traffic_ns;    /* when it last exchanged bytes with a simulated member; 0: never */
     bool reached_instance; /* it has tried to talk to another simulated instance */
+    bool used_localhost;   /* it has reached a member at localhost:2379 */
     struct app_requests requests;
     struct app_recovery recovery; /* valid after the timeline */
     struct canary_record *canary; /* see journal/canary.h; NULL: it has none */

@@ -123,6 +123,7 @@ struct task {
     uint64_t connections;   /* that its external programs have opened to members */
     int64_t traffic_ns; /* when they last exchanged bytes with one, in the simulator; 0: never */
     bool reached_other_host; /* they have tried to talk to a host that is no member; likewise */
+    bool used_localhost;     /* they have reached a member through task_start.localhost */
     uint16_t plaintext_port; /* a member's client port that they have used without TLS; 0: none */
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);

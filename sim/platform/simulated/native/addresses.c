@@ -90,6 +90,12 @@ void native_forward_localhost(struct node *node, const char *url)
     }
 }
 
+bool native_used_localhost(struct node *node)
+{
+    const struct native *native = node_attached(node);
+    return native->used_localhost;
+}
+
 void address_forward(struct native *native, int64_t *args)
 {
     const struct host *own = node_host(native->node);
@@ -99,6 +105,7 @@ void address_forward(struct native *native, int64_t *args)
     const char *address = net_dns_address(world_net(host_world(own)), native->localhost.host);
     args[1] = address_number(native, address != NULL ? address : native->localhost.host);
     args[2] = native->localhost.port;
+    native->used_localhost = true;
     args[4] = address_number(native, host_address(own));
 }
 

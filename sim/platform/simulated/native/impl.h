@@ -62,6 +62,7 @@ struct native {
     native_reader *reader;  /* see native_open_pipes; NULL: none */
     void *reader_data;
     bool keeps_input_open;
+    bool used_localhost;
     struct url localhost;      /* see native_forward_localhost; port 0: none */
     uint64_t variable_address; /* see native_set_variable; 0: none */
     uint64_t variable_value;

@@ -164,6 +164,7 @@ void instances_note_connections(struct timeline *t)
         const struct app_process *process = process_at(t, i);
         process->view->connected = process->task->connections > 0;
         process->view->reached_instance = process->task->reached_other_host;
+        process->view->used_localhost = process->task->used_localhost;
     }
 }
 

@@ -45,6 +45,19 @@ static uint64_t newest_leader(const struct timeline *t, uint64_t leaders)
     return newest != SIZE_MAX ? bit(newest) : 0;
 }
 
+static uint64_t last_sender(const struct timeline *t, uint64_t instances)
+{
+    const struct call_hit *last = NULL;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const struct call_hit *hit = &t->journal->steps[i].call;
+        if (hit->count > 0 && (instance_bit(hit->instance) & instances) != 0 &&
+            (last == NULL || hit->time_ns >= last->time_ns)) {
+            last = hit;
+        }
+    }
+    return last != NULL ? bit(last->instance) : 0;
+}
+
 static uint64_t of_site(const struct timeline *t, size_t site)
 {
     uint64_t set = 0;
@@ -66,10 +79,13 @@ uint64_t instance_resolve(const struct timeline *t, const struct who *who)
     }
     uint64_t all = app_instances(&t->s->apps[who->member]);
     uint64_t followers = all & instances_running(t) & ~instances_leading(t);
-    return who->kind == WHO_APP            ? all
-           : who->kind == WHO_APP_LEADER   ? newest_leader(t, all & instances_leading(t))
-           : who->kind == WHO_APP_FOLLOWER ? followers & -followers
-                                           : followers;
+    switch (who->kind) {
+    case WHO_APP: return all;
+    case WHO_APP_LEADER: return newest_leader(t, all & instances_leading(t));
+    case WHO_APP_FOLLOWER: return followers & -followers;
+    case WHO_APP_SENDER: return last_sender(t, all);
+    default: return followers;
+    }
 }
 
 uint64_t instances_resolve(const struct timeline *t, const struct who_list *list, bool sites)

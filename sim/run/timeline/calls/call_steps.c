@@ -75,10 +75,11 @@ static const char *hit_words(struct journal *journal, enum call_fault fault,
     const struct slice key = slice_cut(&keys, '\n');
     const bool is_event = strcmp(m->method, APP_CALL_WATCH_EVENT) == 0;
     const char *part = m->is_response ? "the response to " : "the request ";
-    return text_printf(journal->mem, "%s %s%s%s%.*s",
-                       call_fault_is_delay(fault) ? "holds" : "drops", is_event ? "a " : part,
-                       m->method, key.len > 0 ? " of " : "",
-                       key.len < KEY_SHOWN ? (int)key.len : KEY_SHOWN, m->keys);
+    struct buf words = {.mem = journal->mem};
+    buf_printf(&words, "%s %s%s%s", call_fault_is_delay(fault) ? "holds" : "drops",
+               is_event ? "a " : part, m->method, key.len > 0 ? " of " : "");
+    call_key_show(&words, slice_of(key.ptr, MIN(key.len, (size_t)KEY_SHOWN)));
+    return buf_cstr(&words);
 }
 
 /* Returns NULL if the server of the hit is no member. */
@@ -104,6 +105,7 @@ static void hit_by_step(struct timeline *t, size_t index, const struct passing_m
                              .instance = m->instance,
                              .method = m->method,
                              .keys = m->keys,
+                             .main_keys = m->txn.operation != NULL ? m->txn.keys : m->keys,
                              .member = m->call->member->name,
                              .matches = hit->matches};
     st->holds_call = call_fault_is_delay(fault);
@@ -133,6 +135,9 @@ static bool is_meant(const struct timeline *t, const struct call_trap *trap,
     const struct call_selector *s = &trap->action->call;
     if (s->operation != NULL &&
         (m->txn.operation == NULL || strcmp(s->operation, m->txn.operation) != 0)) {
+        return false;
+    }
+    if (s->has_succeeded && m->has_false_comparison) {
         return false;
     }
     bool is_named =

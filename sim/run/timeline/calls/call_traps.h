@@ -33,6 +33,7 @@ struct passing_message {
     struct call_operations operations;
     uint64_t serial; /* of the request, or of the watch event */
     bool is_response;
+    bool has_false_comparison; /* of the response to a Txn */
 };
 
 /* A message that has met armed traps. Its `call` is NULL. */

@@ -138,6 +138,11 @@ static void take_stream_response(struct look *l)
 static void take_end(struct look *l, const struct client_event *event)
 {
     struct open_call *call = l->call;
+    if (call->method == METHOD_TXN && event->status == GRPC_OK && l->traps->armed.count > 0) {
+        Etcdserverpb__TxnResponse *response = unpack(l, call_methods[METHOD_TXN]->response);
+        l->message.has_false_comparison = response != NULL && !response->succeeded;
+        pb_free(l->journal->mem, (void *)response);
+    }
     if (call->method != METHOD_WATCH && call->method != METHOD_LEASE_KEEP_ALIVE) {
         (void)take_response(l, app_result_of(event) == APP_SERVED);
     }

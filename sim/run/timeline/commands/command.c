@@ -349,7 +349,7 @@ void ctl_do(struct timeline *t, size_t index)
     if (runs) {
         cluster_note_command(&t->cluster, &st->line, st->node, client);
     }
-    uint64_t via = ctl->via.count > 0 ? whos_resolve(t, &ctl->via) : ctl_default_members(t);
+    const uint64_t via = command_members(t, index);
     t->journal->rows.items[row_index].via = ctl->via.count > 0 ? via : 0;
     link_warnings_look(t, via & journal_running(t->journal), st->node->machine);
     const char *obstacle = tool != TOOL_NONE ? tool_obstacle(t, index, tool, &start) : NULL;

@@ -15,6 +15,12 @@ uint64_t ctl_default_members(const struct timeline *t);
 /* Returns the text with the present values of placeholders such as ${n1.id}. */
 const char *members_fill(struct timeline *t, const char *text);
 
+/* command_routes.c: the steps `ctl-via` */
+/* Returns the members that the command of the step may ask now. */
+uint64_t command_members(const struct timeline *t, size_t index);
+/* If the step is a command that has to wait, sets its trigger again and returns true. */
+bool command_defer(struct timeline *t, size_t index);
+
 /* command_result.c */
 /* Records what the command of a step has done. `result` is what it printed. */
 void command_ended(struct timeline *t, const struct step_state *st, const char *result);

@@ -206,7 +206,8 @@ static bool words_tell_links(const struct action *a)
 {
     return (a->kind == ACTION_LINK || a->partition == PARTITION_ONE_WAY) && !a->link.clients &&
            !action_has_roles_as_ends(a) && !action_has_end(a, WHO_APP_LEADER) &&
-           !action_has_end(a, WHO_APP_FOLLOWER) && !action_has_end(a, WHO_APP_FOLLOWERS);
+           !action_has_end(a, WHO_APP_FOLLOWER) && !action_has_end(a, WHO_APP_FOLLOWERS) &&
+           !action_has_end(a, WHO_APP_SENDER);
 }
 
 static uint64_t instances_on(const struct timeline *t, const struct machine *machine)

@@ -508,6 +508,7 @@ static const struct play plays[] = {
     [ACTION_RUNBOOK] = {.begin = runbook_step_begin, .end = runbook_step_end},
     [ACTION_CALL] = {.begin = call_step_begin, .end = call_step_end},
     [ACTION_UPGRADE] = {.begin = do_upgrade},
+    [ACTION_CTL_VIA] = {.begin = step_finish},
 };
 static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
 

@@ -51,6 +51,7 @@ static bool acts_in_advance(const struct timeline *t, const struct step *step)
     case ACTION_LINK:
     case ACTION_CLOCK:
     case ACTION_CPU:
+    case ACTION_CTL_VIA:
     case ACTION_CALL: return false;
     default: return true;
     }

@@ -1,6 +1,7 @@
 /* When steps fire and finish. */
 #include "apps/apps_impl.h"
 #include "calls/calls_impl.h"
+#include "commands/commands_impl.h"
 #include "events/events_impl.h"
 #include "steps_impl.h"
 
@@ -69,6 +70,9 @@ static void on_trigger(struct engine_event *event)
     }
     if (trigger->dated && st->record->phase == STEP_WAITING) {
         watch(t, st->index);
+        return;
+    }
+    if (command_defer(t, st->index)) {
         return;
     }
     if (trigger->kind == TRIGGER_EVERY) {

@@ -65,9 +65,10 @@ enum action_kind {
     ACTION_BACKUP,
     ACTION_RUNBOOK, /* waits for a command of the runbook, and may hit it */
     ACTION_CALL,    /* waits for a call of an application, and hits it */
-    ACTION_UPGRADE  /* of a chart */
+    ACTION_UPGRADE, /* of a chart */
+    ACTION_CTL_VIA  /* limits the commands of the steps above it to the members of `ctl.via` */
 };
-#define ACTION_KINDS (ACTION_UPGRADE + 1)
+#define ACTION_KINDS (ACTION_CTL_VIA + 1)
 
 enum partition_kind {
     PARTITION_GROUPS,

@@ -19,7 +19,8 @@ struct call_selector {
     const char *key;          /* a pattern, see call_key_matches; NULL: the call needs no key */
     /* Of a Txn, as txn_operation returns it; NULL: any. `key` is then that of its first write. */
     const char *operation;
-    uint64_t nth; /* from 1 */
+    bool has_succeeded; /* only the response to a Txn whose comparison was true counts */
+    uint64_t nth;       /* from 1 */
 };
 
 enum call_fault {
@@ -58,6 +59,12 @@ enum call_moment {
 /* Appends the text of a key, which has \xNN for `*`, `\` and all bytes but printable ASCII. As a
  * pattern, that text matches only the key itself. */
 void call_key_write(struct buf *out, struct slice key);
+/* Returns the bytes of the character that is written as \xNN at the start of such a text; 0 if they
+ * are no text, but a control character or not UTF-8. */
+size_t call_key_character(struct slice text, uint8_t bytes[4]);
+/* Appends such a text, or a pattern, with the visible characters of all scripts as they are. A
+ * scenario reads the result as the same pattern. */
+void call_key_show(struct buf *out, struct slice text);
 /* In a pattern, `*` stands for any text without a slash, and `**` for any text. A pattern of more
  * than CALL_PATTERN_BYTES_MAX matches nothing. */
 bool call_key_matches(const char *pattern, struct slice key_text);

@@ -4,7 +4,7 @@
 
 #include "scenario/scenario.h"
 
-#define SCENARIO_CASES_MAX 1024 /* of one file */
+#define SCENARIO_CASES_MAX 2048 /* of one file */
 
 /* Like scenario_write, with further items at the end of the timeline. `steps` has whole lines.
  * A fault of theirs may prevent an event, so `reaches` applies only where the variable `case` is

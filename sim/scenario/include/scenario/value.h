@@ -44,6 +44,7 @@ enum who_kind {
     WHO_APP_LEADER,    /* of those that lead, the one that began last */
     WHO_APP_FOLLOWER,  /* the first of WHO_APP_FOLLOWERS */
     WHO_APP_FOLLOWERS, /* those that run and do not lead */
+    WHO_APP_SENDER,    /* the one whose call a step has hit last */
     WHO_COMMAND        /* the command after `--`, in faults of links */
 };
 
@@ -97,6 +98,7 @@ struct point {
     size_t step;
     int64_t offset_ns;
     struct position at;
+    const char *variable; /* of `vary`, which a written file has in place of an absolute time */
 };
 
 enum compare_op {

@@ -86,7 +86,7 @@ static void test_message_shows_the_right_form(void **state)
         {"flags: {pre-vote: true, --pre-vote: false}\n", "given twice"},
         {"flags: {name: a}\n", "only the `flags` of a `start`"},
         {"vary: {t: [1/s, 1_s]}\n", "two cases would have the name"},
-        {"vary: {a: 1..40, b: 1..40}\n", "more than 1024 cases"},
+        {"vary: {a: 1..50, b: 1..50}\n", "more than 2048 cases"},
         {STEP("crash: folower"), "did you mean \"follower\""},
         {STEP("restart: {member: all, pause: 1s}"), "`rolling-restart`"},
         {STEP("when: n2 has joined, within: 1s"), "joined(n4)"},

@@ -104,6 +104,8 @@ struct step_state {
     uint64_t in_force[HOST_KINDS]; /* the hosts that have its fault now; see overlaps.c */
     const char *refusal;           /* why a literal step was not carried out; NULL: it was */
     bool holds_call;               /* its fault holds the bytes of a connection now */
+    bool is_deferred;              /* its command waits for the end of a `ctl-via` */
+    int64_t resumed_ns;            /* `ctl-via` steps: when the last waiting command runs */
     bool is_repair;                /* `undo-all` has added it */
     bool is_withdrawn;             /* by `undo-all`, before it had finished */
 };

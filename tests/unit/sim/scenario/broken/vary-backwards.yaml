@@ -1,4 +1,4 @@
-# 6:12: 9..1 is not a range of up to 1024 cases, the lower number first
+# 6:12: 9..1 is not a range of up to 2048 cases, the lower number first
 version: 2
 scenario: t
 members: [n1, n2, n3]

@@ -337,6 +337,12 @@ static const struct option options[] = {
      .at = offsetof(struct campaign_command, each_call.calls_max),
      .text = "test at most this many calls with --each-call, and accept that further ones are left "
              "out (default: 40, and further ones make the campaign undecided)"},
+    {.name = "--rows",
+     .value = "WORDS",
+     .list = true,
+     .at = offsetof(struct campaign_command, each_call.rows),
+     .text = "with --each-call, test only the rows that contain all of these words, such as "
+             "'recovery Put /workers/'; repeat it for further rows"},
     {.name = "--table-dir",
      .value = "DIR",
      .at = offsetof(struct campaign_command, each_call.dir),

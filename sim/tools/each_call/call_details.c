@@ -7,7 +7,8 @@
 #include "journal/call_keys.h"
 #include "journal/key_pattern.h"
 #include "pb/rpc.pb-c.h"
-#include "scenario/app_call.h"
+
+#define WORD_BYTES_MAX 256
 
 /* Returns NULL if the call of the request was not recorded. */
 static const struct call *call_of(const struct journal *journal, const struct app_request *request)
@@ -111,14 +112,14 @@ static const struct watched_range *range_of(const struct app_requests *all, size
 }
 
 /* True if the key can be a word of a command as it is. */
-static bool is_plain(struct slice key)
+static bool is_plain(struct slice key, struct mem *mem)
 {
-    for (size_t i = 0; i < key.len; i++) {
-        if (key.ptr[i] <= ' ' || key.ptr[i] > '~' || strchr("\"'\\$", key.ptr[i]) != NULL) {
-            return false;
-        }
-    }
-    return key.len > 0 && key.ptr[0] != '-';
+    struct buf text = {.mem = mem};
+    call_key_write(&text, key);
+    const bool is_word = key.len > 0 && key.len <= WORD_BYTES_MAX && key.ptr[0] != '-' &&
+                         strpbrk(key_text(buf_cstr(&text), mem), " \"'\\$") == NULL;
+    buf_fini(&text);
+    return is_word;
 }
 
 const char *watch_unleased_key(const struct journal *journal, const struct app_requests *all,
@@ -133,7 +134,7 @@ const char *watch_unleased_key(const struct journal *journal, const struct app_r
             method_is_range(call->method) && !call_is_own(call) ? call_response(call, mem) : NULL;
         for (size_t k = 0; read != NULL && k < read->n_kvs && found == NULL; k++) {
             const struct slice key = pb_slice(read->kvs[k]->key);
-            if (read->kvs[k]->lease == 0 && key_span_has(range->span, key) && is_plain(key)) {
+            if (read->kvs[k]->lease == 0 && key_span_has(range->span, key) && is_plain(key, mem)) {
                 found = text_copy_slice(mem, key);
             }
         }

@@ -10,7 +10,9 @@ void table_note_run(struct call_table *table, const struct call_case *c,
     const struct run_summary *sum = run->summary;
     const struct run_failure worst = run_worst_failure(sum);
     const size_t count = sum->rule != NULL ? 1 + sum->further_count + sum->secondary_count : 0;
-    struct case_run noted = {c, run->seed, description_has_miss(run->description), {0}};
+    const bool is_missed = description_has_miss(run->description) ||
+                           description_other_hit(table, c, run->description) != NULL;
+    struct case_run noted = {c, run->seed, is_missed, {0}};
     for (size_t i = 0; i < count; i++) {
         const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
         struct buf identifier = {.mem = table->mem};
@@ -40,29 +42,20 @@ static bool lacks_failure(const struct call_table *table, enum plain_case plain,
     return has_run;
 }
 
-static const char *fault_at_call(const struct call_table *table, const struct call_row *row,
-                                 enum call_column column)
+static const char *fault_at_call(const struct call_table *table, const struct call_case *c)
 {
     static const char *const stages[STAGES] = {[STAGE_START] = "during the start",
                                                [STAGE_STEADY] = "in the steady state",
                                                [STAGE_TAKEOVER] = "during an outage",
                                                [STAGE_RECOVERY] = "after an outage"};
-    static const char *const words[CALL_COLUMNS][2] = {
-        [COLUMN_LOSE_REQUEST] = {"request", "is lost"},
-        [COLUMN_SLOW_REQUEST] = {"request", "is delayed by "},
-        [COLUMN_LATE_REQUEST] = {"request", "is delayed by "},
-        [COLUMN_LOSE_RESPONSE] = {"response to", "is lost"},
-        [COLUMN_SLOW_RESPONSE] = {"response to", "is delayed by "},
-        [COLUMN_LATE_RESPONSE] = {"response to", "is delayed by "},
-        [COLUMN_BREAK_WATCH] = {"stream of", "breaks"},
-        [COLUMN_COMPACT_WATCH] = {"stream of", "breaks, and its revision is compacted"}};
-    const bool is_delay = strstr(words[column][1], "delayed") != NULL;
-    return text_printf(table->mem, "%s, the %s `%s` %s%s", stages[row->stage], words[column][0],
-                       row->text, words[column][1],
-                       is_delay
-                           ? text_printf(table->mem, "%s, with the later calls on its connection",
-                                         duration_text(row->cases[column].delay_ns, table->mem))
-                           : "");
+    const struct column *column = &call_columns[c->column];
+    const bool is_only_delay = c->script == SCRIPT_NONE && c->delay_ns > 0;
+    return text_printf(table->mem, "%s, %s `%s`%s%s", stages[c->row->stage], column->cause[0],
+                       c->row->text, column->cause[1],
+                       is_only_delay ? text_printf(table->mem,
+                                                   " by %s, with the later calls on its connection",
+                                                   duration_text(c->delay_ns, table->mem))
+                                     : "");
 }
 
 /* Returns the fault of the case in words, and sets the plain case that lacks only this fault. NULL:
@@ -70,20 +63,14 @@ static const char *fault_at_call(const struct call_table *table, const struct ca
 static const char *fault_of(const struct call_table *table, const struct call_case *c,
                             enum plain_case *without)
 {
-    *without = PLAIN_NO_FAULTS;
-    ARRAY_EACH (row, table->rows) {
-        for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
-            if (c == &row->cases[column]) {
-                *without = row->stage >= STAGE_TAKEOVER ? PLAIN_OUTAGE : PLAIN_NO_FAULTS;
-                return fault_at_call(table, row, column);
-            }
-        }
+    *without = c->row != NULL && c->row->stage >= STAGE_TAKEOVER ? PLAIN_OUTAGE : PLAIN_NO_FAULTS;
+    if (c->row != NULL) {
+        return fault_at_call(table, c);
     }
-    const enum plain_case plain = (enum plain_case)(c - table->plain);
-    return plain == PLAIN_NO_FAULTS
-               ? NULL
-               : text_printf(table->mem, "%s, which cuts instances off from etcd",
-                             plain_case_title(table, plain));
+    if (c->title != NULL || c == &table->plain[PLAIN_NO_FAULTS]) {
+        return c->title;
+    }
+    return text_printf(table->mem, "%s, which cuts instances off from etcd", case_title(table, c));
 }
 
 static void name_cause(const struct call_table *table, const struct new_failure *failure,

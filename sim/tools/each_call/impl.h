@@ -9,6 +9,7 @@
 #include "conclusion/conclusion.h"
 #include "each_call/each_call.h"
 #include "journal/journal.h"
+#include "scenario/app_call.h"
 
 /* The labels of steps in the file of the cases. */
 #define OUTAGE_LABEL "table-outage"
@@ -23,6 +24,7 @@ enum call_stage {
     STAGES
 };
 
+/* See the table in columns.c. */
 enum call_column {
     COLUMN_LOSE_REQUEST,
     COLUMN_SLOW_REQUEST, /* just within the lease */
@@ -30,12 +32,68 @@ enum call_column {
     COLUMN_LOSE_RESPONSE,
     COLUMN_SLOW_RESPONSE,
     COLUMN_LATE_RESPONSE,
+    COLUMN_CRASH,
+    COLUMN_PAUSE,
+    COLUMN_CUT_OFF,
+    COLUMN_OUTLIVES,
+    COLUMN_LAST_RENEWAL,
+    COLUMN_NO_LEADER,
+    COLUMN_NO_SPACE,
     COLUMN_BREAK_WATCH,
+    COLUMN_BREAK_TWICE,
     COLUMN_COMPACT_WATCH,
     CALL_COLUMNS
 };
 
-/* The cases without a fault at a call. */
+/* On a terminal, each has a grid of its own. */
+enum column_group {
+    GROUP_NETWORK,
+    GROUP_PROCESSES,
+    GROUP_WATCHES,
+    COLUMN_GROUPS
+};
+
+/* The steps of a case besides the one that hits its call; see case_steps.c. */
+enum script {
+    SCRIPT_NONE,
+    SCRIPT_CRASH,
+    SCRIPT_PAUSE,
+    SCRIPT_CUT_OFF,
+    SCRIPT_OUTLIVES,
+    SCRIPT_LAST_RENEWAL,
+    SCRIPT_NO_LEADER,
+    SCRIPT_NO_SPACE,
+    SCRIPT_BREAK,
+    SCRIPT_BREAK_TWICE,
+    SCRIPT_COMPACT,
+    /* These need no call. */
+    SCRIPT_MEMBER_LAGS,
+    SCRIPT_MEMBER_REPLACED,
+    SCRIPT_MEMBERS_CRASH,
+    SCRIPT_LEAD_RETURNS,
+    SCRIPTS
+};
+
+struct column {
+    const char *name;        /* in the names of cases */
+    const char *headings[2]; /* one above the other */
+    enum column_group group;
+    enum call_fault fault;
+    enum script script;
+    /* The words before and after the call, in the cause of a failure. */
+    const char *cause[2];
+    const char *legend; /* NULL: the headings say enough */
+};
+
+/* The rows that a limit keeps first. */
+enum row_priority {
+    PRIORITY_DECLARED, /* the key is one that the application must hold */
+    PRIORITY_WRITE,
+    PRIORITY_READ,
+    ROW_PRIORITIES
+};
+
+/* The cases that the others are compared with, and the final outage. */
 enum plain_case {
     PLAIN_NO_FAULTS,
     PLAIN_OUTAGE,
@@ -55,8 +113,14 @@ enum case_result {
 };
 
 struct call_case {
-    const char *name; /* NULL: the table has no such case */
-    int64_t delay_ns;
+    const char *name;           /* NULL: the table has no such case */
+    const struct call_row *row; /* NULL: it hits no call */
+    enum call_column column;    /* with a row */
+    enum script script;
+    const char *title;  /* of a further case, in words */
+    const char *who;    /* the member or instance of its script; NULL: it has none */
+    const char *others; /* those besides it */
+    int64_t delay_ns;   /* of its call */
     /* The worst result of its seeds. */
     uint64_t runs;
     enum case_result result;
@@ -92,15 +156,18 @@ struct call_row {
     enum call_method method;
     const char *operation; /* of a Txn: "put", "delete" or "get"; else NULL */
     const char *key;       /* a pattern; NULL: the call has no key */
+    enum row_priority priority;
     uint64_t nth_request;  /* 0: only its watch has cases */
     uint64_t nth_response; /* 0: it had no successful response */
     bool has_succeeded;    /* false for a Txn whose comparison was false */
     int64_t time_ns;
     struct lease_in_use lease;
     struct watch_break watch;
-    const char *text; /* see row_text; set by cases_choose */
+    /* Set by rows_choose. */
+    const char *text;         /* such as "leader: Txn put /lock" */
+    struct text_list similar; /* the texts of the other calls for which the row stands */
     bool is_left_out;
-    struct call_case cases[CALL_COLUMNS];
+    struct call_case *cases; /* one for each enum call_column */
 };
 
 /* How long an application has waited for a response in the outage. */
@@ -132,14 +199,21 @@ struct call_table {
     const char *path;         /* of its file */
     const char *page;         /* NULL: it was not written */
     uint64_t tested;          /* the instances whose calls get faults */
+    uint64_t callers;         /* those of them whose application has made a call */
+    uint64_t cut_off;         /* those of them that have done so without faults */
+    uint64_t pinned_members;  /* that an instance knows as localhost:2379 */
     int64_t ttl_ns;           /* the longest of the leases that cases outlast; 0: there is none */
     int64_t outage_at_ns;
     int64_t outage_ns;
     bool outage_hits_all;   /* also of an application with roles, because none led at that time */
     bool has_missed_outage; /* in some run */
+    bool has_other_hit;     /* likewise: a case has hit another call than its own */
     struct patience patience[APP_COMMANDS_MAX];
-    struct call_case *plain;     /* one for each enum plain_case */
-    ARRAY(struct call_row) rows; /* by stage, and then by time */
+    struct call_case *plain;         /* one for each enum plain_case */
+    ARRAY(struct call_case) further; /* the other cases that hit no call */
+    ARRAY(struct call_row) listed;   /* all distinct calls, by stage and then by time */
+    ARRAY(struct call_row) rows;     /* those that rows_choose has taken */
+    bool has_unlisted_calls;
     ARRAY(struct case_run) runs; /* those of the plain cases, and all that have failed */
     ARRAY(struct table_conclusion) conclusions; /* of the new failures */
     struct text_list gaps;                      /* a sentence for each part that the table lacks */
@@ -207,21 +281,70 @@ struct lease_in_use lease_in_use_at(const struct app_requests *all,
                                     const struct request_lease *leases, size_t request,
                                     struct mem *mem);
 
+/* row_choice.c */
+/* Makes the rows from the listed calls, within the limits. */
+void rows_choose(struct call_table *table, const struct each_call_options *options);
+enum row_priority row_priority_of(const struct call_row *row, const char *keys,
+                                  struct holding_list holdings, struct mem *mem);
+/* True if --rows, which may be NULL, selects a row or a further case with this text. */
+bool selection_has(const char *selection, const char *text, struct mem *mem);
+
+/* columns.c */
+extern const struct column call_columns[CALL_COLUMNS];
+bool row_changes_keys(const struct call_row *row);
+bool column_applies(const struct call_table *table, const struct call_row *row,
+                    enum call_column column);
+bool case_breaks_idle_watch(const struct call_case *c);
+/* For a case with a row. */
+enum call_fault case_fault(const struct call_case *c);
+/* Returns for how long the case holds its call; 0: it does not. */
+int64_t column_delay_ns(const struct call_table *table, const struct call_row *row,
+                        enum call_column column);
+
+/* further_cases.c */
+void further_cases_choose(struct call_table *table, const char *selection);
+/* Returns the members that vote from the start. */
+uint64_t first_voters(const struct scenario *s);
+
 /* cases.c */
 extern const char *const call_stage_names[STAGES];
-extern const char *const call_column_names[CALL_COLUMNS];
-/* Leaves out the rows beyond the limit, and gives the others their cases. */
-void cases_choose(struct call_table *table, uint64_t calls_max);
-/* Returns the case with this index, counted over the plain cases and all cells, whether or not it
- * has a name; NULL after the last. */
+/* Chooses the rows, and gives the table its cases. */
+void cases_choose(struct call_table *table, const struct each_call_options *options);
+/* Returns the case with this index, counted over the plain cases, the further ones and all cells,
+ * whether or not it has a name; NULL after the last. */
 struct call_case *case_at(const struct call_table *table, size_t index);
-/* Returns a text such as "service.leader: Txn put /lock", without the sender if it is the only one.
- */
-const char *row_text(const struct call_table *table, const struct call_row *row);
+/* Returns a pattern for people and for a scenario, with the text of all scripts as it is. */
+const char *key_text(const char *pattern, struct mem *mem);
 const char *duration_text(int64_t ns, struct mem *mem);
 const char *case_command(const struct call_table *table, const struct call_case *c,
                          const char *verb);
 void cases_set_commands(struct call_table *table);
+
+/* case_steps.c */
+const char *script_name(enum script script);
+/* Appends the steps that the cases of the table share, and that their variables select. */
+void case_steps_write(const struct call_table *table, const struct scenario *s, struct buf *out);
+/* Returns how long the steps of the case last, from the hit of its call or from their beginning. */
+int64_t case_length_ns(const struct call_table *table, const struct call_case *c);
+/* Returns for how long the sender of a crash stays down. */
+int64_t case_downtime_ns(const struct call_table *table, const struct call_case *c);
+
+/* case_times.c */
+/* The part of the user's timeline that follows the faults. Each case moves it by its own time. */
+struct late_times {
+    int64_t over_ns; /* when the faults have to be over, before it moves */
+    int64_t until_ns;
+    int64_t least_shift_ns; /* at most 0 */
+    ARRAY(int64_t) times;   /* the variables time-1, time-2 and so on */
+};
+
+/* Replaces the late times of the scenario by variables, and takes its `until` away. */
+struct late_times late_times_take(struct scenario *s, struct mem *mem);
+int64_t case_shift_ns(const struct call_table *table, const struct late_times *late,
+                      const struct call_case *c);
+/* Returns for how long the step of a case with a row waits for its call. */
+int64_t case_within_ns(const struct call_table *table, const struct late_times *late,
+                       const struct call_case *c);
 
 /* scenario_file.c */
 /* Appends the scenario with the cases that the table has so far. */
@@ -236,6 +359,10 @@ bool outage_has_missed(const struct journal *journal);
 bool description_has_missed_outage(struct slice description);
 /* True if that outage or the fault at a call has not hit. */
 bool description_has_miss(struct slice description);
+/* Returns the pattern of the key that the case has hit, if that is another call than its own;
+ * else NULL. */
+const char *description_other_hit(const struct call_table *table, const struct call_case *c,
+                                  struct slice description);
 void case_add_run(const struct call_table *table, struct call_case *c,
                   const struct campaign_run *run);
 /* Adds further runs of the same case. The lowest seed with the worst result stands for all. */
@@ -261,10 +388,10 @@ void call_tables_pack(struct call_tables *tables, struct buf *out);
 
 /* print.c, page.c and json.c. The text needs only what shards.c packs. */
 extern const char *const cell_texts[CASE_RESULTS];
-extern const char *const column_headings[CALL_COLUMNS];
-/* Returns the columns that the table shows: all, or those before the columns of watches. */
-enum call_column table_column_count(const struct call_table *table);
-const char *plain_case_title(const struct call_table *table, enum plain_case plain);
+/* True if some row has a case in this column. */
+bool call_table_has_column(const struct call_table *table, enum call_column column);
+/* For a case without a row. */
+const char *case_title(const struct call_table *table, const struct call_case *c);
 /* Returns the sentences that explain the columns and the cells. */
 const char *table_legend(const struct call_table *table);
 void call_table_text(const struct call_table *table, struct buf *out);

@@ -22,16 +22,14 @@ static void add_texts(struct json *j, const char *key, struct text_list texts)
     json_array_end(j);
 }
 
-/* `fault` is NULL for a case without a fault at a call. */
-static void add_case(const struct call_table *table, const struct call_case *c, const char *fault,
-                     struct json *j)
+static void add_case(const struct call_table *table, const struct call_case *c, struct json *j)
 {
     if (c->name == NULL) {
         return;
     }
     json_object(j);
     json_key_cstr(j, "case", c->name);
-    add_text(j, "fault", fault);
+    add_text(j, "fault", c->row != NULL ? call_columns[c->column].name : NULL);
     json_key_i64(j, "delay_ns", c->delay_ns);
     json_key_cstr(j, "result", case_result_names[c->result]);
     json_key_u64(j, "runs", c->runs);
@@ -53,11 +51,12 @@ static void add_row(const struct call_table *table, const struct call_row *row, 
     json_key_cstr(j, "from", row->sender);
     json_key_cstr(j, "method", call_method_name(row->method));
     add_text(j, "operation", row->operation);
-    add_text(j, "key", row->key);
+    add_text(j, "key", row->key != NULL ? key_text(row->key, table->mem) : NULL);
+    add_texts(j, "similar", row->similar);
     json_key_bool(j, "left_out", row->is_left_out);
     json_key_array(j, "cases");
     for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
-        add_case(table, &row->cases[column], call_column_names[column], j);
+        add_case(table, &row->cases[column], j);
     }
     json_array_end(j);
     json_object_end(j);
@@ -73,7 +72,10 @@ void call_table_json(const struct call_table *table, struct json *j)
     add_texts(j, "notes", table->notes);
     json_key_array(j, "other_cases");
     for (enum plain_case plain = 0; plain < PLAIN_CASES; plain++) {
-        add_case(table, &table->plain[plain], NULL, j);
+        add_case(table, &table->plain[plain], j);
+    }
+    ARRAY_EACH (c, table->further) {
+        add_case(table, c, j);
     }
     json_array_end(j);
     json_key_array(j, "calls");

@@ -7,9 +7,9 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "impl.h"
-#include "scenario/app_call.h"
+#include "scenario/holdings.h"
 
-#define ROWS_MAX      1000         /* of one run; far more than a table tests */
+#define ROWS_MAX      5000         /* of one run, and of one priority */
 #define STEADY_NS     (8 * SEC_NS) /* from the end of the start to the outage */
 #define OUTAGE_MIN_NS (15 * SEC_NS)
 #define EXPIRY_NS     (5 * SEC_NS) /* after its TTL, in which both sides give a lease up */
@@ -39,6 +39,9 @@ struct listing {
     /* For each instance, when it began and ceased to lead, in turns. */
     ARRAY(int64_t) changes[SCENARIO_INSTANCES_MAX];
     const struct request_lease *leases[SCENARIO_INSTANCES_MAX];
+    struct call_shape *shapes[SCENARIO_INSTANCES_MAX]; /* one for each request */
+    struct holding_list holdings[APP_COMMANDS_MAX];
+    size_t counts[ROW_PRIORITIES]; /* of `found` */
 };
 
 static const struct app_requests *requests_of(const struct listing *l, size_t instance)
@@ -89,7 +92,15 @@ static struct listing *listing_new(struct call_table *table, const struct journa
     l->mem = journal->mem;
     map_init(&l->places, l->mem);
     for (size_t i = 0; i < table->s->instance_count; i++) {
-        l->leases[i] = request_leases_read(journal, requests_of(l, i));
+        const struct app_requests *all = requests_of(l, i);
+        l->leases[i] = request_leases_read(journal, all);
+        l->shapes[i] = mem_zalloc(l->mem, all->list.count + 1, sizeof(l->shapes[i][0]));
+        for (size_t k = 0; k < all->list.count; k++) {
+            l->shapes[i][k] = call_shape_of(journal, all, k, l->mem);
+        }
+    }
+    for (size_t i = 0; i < table->s->app_count; i++) {
+        l->holdings[i] = holdings_of(table->s, &table->s->apps[i], &table->campaign->apps, l->mem);
     }
     ARRAY_EACH (event, journal->instance_events) {
         const size_t i = event->instance;
@@ -117,16 +128,16 @@ static struct found found_at(const struct listing *l, enum call_stage stage, siz
                              size_t request)
 {
     const struct app_request *r = &requests_of(l, instance)->list.items[request];
-    const struct call_shape shape =
-        call_shape_of(l->journal, requests_of(l, instance), request, l->mem);
-    const struct call_row row = {.stage = stage,
-                                 .app = app_of(l, instance),
-                                 .sender = sender_at(l, instance, r->method, r->sent_ns),
-                                 .method = r->method,
-                                 .operation = shape.operation,
-                                 .key = shape.key,
-                                 .has_succeeded = shape.has_succeeded,
-                                 .time_ns = journal_time(l->journal, r->sent_ns)};
+    const struct call_shape shape = l->shapes[instance][request];
+    struct call_row row = {.stage = stage,
+                           .app = app_of(l, instance),
+                           .sender = sender_at(l, instance, r->method, r->sent_ns),
+                           .method = r->method,
+                           .operation = shape.operation,
+                           .key = shape.key,
+                           .has_succeeded = shape.has_succeeded,
+                           .time_ns = journal_time(l->journal, r->sent_ns)};
+    row.priority = row_priority_of(&row, r->keys, l->holdings[row.app - l->table->s->apps], l->mem);
     uint64_t kind = hash_text(app_has_roles(row.app) ? row.sender : row.app->name, stage);
     kind = hash_text(row.key, hash_text(row.operation, hash_text(app_request_name(r), kind)));
     return (struct found){row, instance, request, r->sent_ns, r->result == APP_SERVED, false, kind};
@@ -134,6 +145,9 @@ static struct found found_at(const struct listing *l, enum call_stage stage, siz
 
 static bool is_better(const struct found *a, const struct found *b)
 {
+    if (a->row.priority != b->row.priority) {
+        return a->row.priority < b->row.priority;
+    }
     if (a->row.has_succeeded != b->row.has_succeeded) {
         return a->row.has_succeeded;
     }
@@ -144,10 +158,13 @@ static void add_found(struct listing *l, const struct found *found)
 {
     const uint64_t key = hash_text(found->row.sender, found->kind);
     const size_t place = (uintptr_t)map_get(&l->places, key);
-    if (place == 0 && l->found.count < ROWS_MAX) {
+    if (place == 0 && l->counts[found->row.priority] == ROWS_MAX) {
+        l->table->has_unlisted_calls = true;
+    } else if (place == 0) {
+        l->counts[found->row.priority]++;
         *ARRAY_PUSH(l->mem, l->found) = *found;
         (void)map_put(&l->places, key, (void *)(uintptr_t)l->found.count);
-    } else if (place != 0 && is_better(found, &l->found.items[place - 1])) {
+    } else if (is_better(found, &l->found.items[place - 1])) {
         l->found.items[place - 1] = *found;
     }
 }
@@ -157,31 +174,40 @@ static bool is_listed(const struct listing *l, const struct app_request *r)
     return r->method != APP_CONNECT && r->sent_ns < l->journal->end_ns;
 }
 
+static bool step_would_match(const struct call_row *row, const struct app_request *r,
+                             const struct call_shape *shape)
+{
+    const char *method = call_method_name(row->method);
+    const char *keys = row->operation != NULL ? shape->keys : r->keys;
+    /* Most keys of a large program already differ before the first `*`. */
+    if ((row->operation != NULL && !is_same_text(shape->operation, row->operation)) ||
+        (row->key != NULL && strncmp(row->key, keys, strcspn(row->key, "*")) != 0 &&
+         strchr(keys, '\n') == NULL)) {
+        return false;
+    }
+    return call_selector_matches(&(struct call_selector){.methods = {&method, 1}, .key = row->key},
+                                 method, keys);
+}
+
 /* Sets the occurrence as a step counts it. */
 static void count_earlier(const struct listing *l, const struct found *found, struct call_row *row)
 {
     const struct app_request *own = &requests_of(l, found->instance)->list.items[found->request];
-    const char *method = app_request_name(own);
-    const struct call_selector selector = {.methods = {&method, 1}, .key = row->key};
     const bool is_any = strcmp(row->sender, row->app->name) == 0;
+    const bool needs_success = row->method == METHOD_TXN && row->has_succeeded;
     for (size_t i = row->app->first; i < row->app->first + row->app->count; i++) {
         ARRAY_EACH (r, requests_of(l, i)->list) {
+            const struct call_shape *shape = &l->shapes[i][r - requests_of(l, i)->list.items];
             if (r->method != own->method || r->sent_ns < l->armed_ns[row->stage] ||
-                r->sent_ns > own->end_ns ||
+                r->sent_ns > own->end_ns || !step_would_match(row, r, shape) ||
                 (!is_any && strcmp(sender_at(l, i, r->method, r->sent_ns), row->sender) != 0)) {
-                continue;
-            }
-            const struct call_shape shape = call_shape_of(
-                l->journal, requests_of(l, i), (size_t)(r - requests_of(l, i)->list.items), l->mem);
-            if ((row->operation != NULL && !is_same_text(shape.operation, row->operation)) ||
-                !call_selector_matches(&selector, method,
-                                       row->operation != NULL ? shape.keys : r->keys)) {
                 continue;
             }
             const bool is_not_later = i == found->instance && r <= own;
             row->nth_request += r->sent_ns < own->sent_ns || is_not_later;
             row->nth_response +=
                 found->is_served && r->result == APP_SERVED &&
+                (shape->has_succeeded || !needs_success) &&
                 (r->end_ns < own->end_ns || (r->end_ns == own->end_ns && is_not_later));
         }
     }
@@ -202,7 +228,7 @@ static int64_t longest_ttl_of(const struct listing *l, size_t instance)
 static const struct call_row *row_like(const struct call_table *table, enum call_stage stage,
                                        const struct call_row *row)
 {
-    ARRAY_EACH (other, table->rows) {
+    ARRAY_EACH (other, table->listed) {
         if (other->stage == stage && other->app == row->app && other->method == row->method &&
             is_same_text(other->operation, row->operation) && is_same_text(other->key, row->key) &&
             (!app_has_roles(row->app) || strcmp(other->sender, row->sender) == 0)) {
@@ -251,7 +277,8 @@ static void add_row(const struct listing *l, const struct found *found)
     if (row.method == METHOD_WATCH && row.has_succeeded && !is_repeated) {
         plan_break(l, found, &row);
     }
-    *ARRAY_PUSH(table->mem, table->rows) = row;
+    *ARRAY_PUSH(table->mem, table->listed) = row;
+    table->callers |= app_instances(row.app);
 }
 
 static int compare_found(const void *a, const void *b, void *ctx)
@@ -286,6 +313,17 @@ static void add_rows(struct listing *l)
 }
 
 /* The run without faults ------------------------------------------------------------------------*/
+
+static void note_localhost(struct call_table *table, const struct journal *journal)
+{
+    for (size_t i = 0; i < table->s->instance_count; i++) {
+        const struct who_list *endpoints = &table->s->instances[i].endpoints;
+        struct who first = endpoints->count > 0 ? endpoints->items[0] : (struct who){0};
+        if (journal->instances[i].used_localhost) {
+            table->pinned_members |= first.kind == WHO_MEMBER ? bit(first.member) : UINT64_MAX;
+        }
+    }
+}
 
 static void plan_outage(struct listing *l, int64_t started_ns)
 {
@@ -327,6 +365,8 @@ void list_first_calls(struct call_table *table, const struct journal *journal)
         }
     }
     add_rows(l);
+    table->cut_off = table->callers;
+    note_localhost(table, journal);
     plan_outage(l, started_ns);
 }
 

@@ -25,35 +25,52 @@ static void write_link(const struct call_case *c, struct buf *out)
     buf_add_str(out, c->restarts > 0 ? "</a>*" : "</a>");
 }
 
-static void write_grid(const struct call_table *table, struct buf *out)
+static void write_row(const struct call_row *row, const bool *shown, struct buf *out)
 {
-    const enum call_column columns = table_column_count(table);
-    enum call_stage stage = STAGES;
-    buf_printf(out,
-               "<div class=\"wide\"><table>\n<tr><th colspan=\"2\"></th><th colspan=\"3\">request"
-               "</th><th colspan=\"3\">response</th>%s</tr>\n<tr><th></th><th>call",
-               columns == CALL_COLUMNS ? "<th colspan=\"2\">watch</th>" : "");
-    for (enum call_column column = 0; column < columns; column++) {
-        say(out, "</th><th>", column_headings[column]);
-    }
-    buf_add_str(out, "</th></tr>\n");
-    ARRAY_EACH (row, table->rows) {
-        say(out, "<tr><td class=\"quiet\">",
-            row->stage != stage ? call_stage_names[row->stage] : "");
-        say(out, "</td><td><code>", row->text);
-        buf_add_str(out, "</code></td>");
-        stage = row->stage;
-        if (row->is_left_out) {
-            buf_printf(out, "<td class=\"quiet\" colspan=\"%d\">left out</td>", (int)columns);
+    say(out, "</td><td><code>", row->text);
+    buf_add_str(out, "</code>");
+    if (row->similar.count > 0) {
+        buf_printf(out, "<details><summary>and %zu similar</summary>", row->similar.count);
+        ARRAY_EACH (text, row->similar) {
+            say(out, "<code>", *text);
+            buf_add_str(out, "</code><br>");
         }
-        for (enum call_column column = 0; column < columns && !row->is_left_out; column++) {
+        buf_add_str(out, "</details>");
+    }
+    buf_add_str(out, "</td>");
+    if (row->is_left_out) {
+        buf_printf(out, "<td class=\"quiet\" colspan=\"%d\">left out</td>", (int)CALL_COLUMNS);
+    }
+    for (enum call_column column = 0; column < CALL_COLUMNS && !row->is_left_out; column++) {
+        if (shown[column]) {
             buf_add_str(out, "<td class=\"w\">");
             if (row->cases[column].name != NULL) {
                 write_link(&row->cases[column], out);
             }
             buf_add_str(out, "</td>");
         }
-        buf_add_str(out, "</tr>\n");
+    }
+    buf_add_str(out, "</tr>\n");
+}
+
+static void write_grid(const struct call_table *table, struct buf *out)
+{
+    enum call_stage stage = STAGES;
+    bool shown[CALL_COLUMNS];
+    buf_add_str(out, "<div class=\"wide\"><table>\n<tr><th></th><th>call");
+    for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
+        shown[column] = call_table_has_column(table, column);
+        if (shown[column]) {
+            say(out, "</th><th>", call_columns[column].headings[0]);
+            say(out, "<br>", call_columns[column].headings[1]);
+        }
+    }
+    buf_add_str(out, "</th></tr>\n");
+    ARRAY_EACH (row, table->rows) {
+        say(out, "<tr><td class=\"quiet\">",
+            row->stage != stage ? call_stage_names[row->stage] : "");
+        write_row(row, shown, out);
+        stage = row->stage;
     }
     say(out, "</table></div>\n<p class=\"quiet\">", table_legend(table));
     buf_add_str(out, "</p>\n");
@@ -159,11 +176,12 @@ static void write_summary(const struct call_table *table, struct buf *out)
     page_badge(out, grades[worst], case_result_names[worst]);
     say(out, " ", table_totals(table));
     buf_add_str(out, "</p>\n<p>");
-    for (enum plain_case plain = 0; plain < PLAIN_CASES; plain++) {
-        if (table->plain[plain].name != NULL) {
-            say(out, plain > 0 ? "; " : "", plain_case_title(table, plain));
-            buf_add_str(out, ": ");
-            write_link(&table->plain[plain], out);
+    for (size_t i = 0; i < PLAIN_CASES + table->further.count; i++) {
+        const struct call_case *c = case_at(table, i);
+        if (c->name != NULL) {
+            buf_add_str(out, i > 0 ? "<br>\n" : "");
+            write_link(c, out);
+            say(out, " ", case_title(table, c));
         }
     }
     ARRAY_EACH (gap, table->gaps) {

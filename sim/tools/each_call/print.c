@@ -1,4 +1,8 @@
 /* The table on a terminal. The summary of the campaign follows it, and explains the failures. */
+#define _GNU_SOURCE /* for uselocale and wcwidth */
+#include <locale.h>
+#include <wchar.h>
+
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
@@ -12,33 +16,28 @@ const char *const cell_texts[CASE_RESULTS] = {
     [RESULT_OK] = "ok",         [RESULT_KNOWN] = "known", [RESULT_NOT_RUN] = ".",
     [RESULT_MISSED] = "missed", [RESULT_UNDECIDED] = "?", [RESULT_FAILED] = "FAIL"};
 
-const char *const column_headings[CALL_COLUMNS] = {
-    [COLUMN_LOSE_REQUEST] = "lost",  [COLUMN_SLOW_REQUEST] = "slow",
-    [COLUMN_LATE_REQUEST] = "late",  [COLUMN_LOSE_RESPONSE] = "lost",
-    [COLUMN_SLOW_RESPONSE] = "slow", [COLUMN_LATE_RESPONSE] = "late",
-    [COLUMN_BREAK_WATCH] = "broken", [COLUMN_COMPACT_WATCH] = "compact"};
-
 /* Words that the page has too -------------------------------------------------------------------*/
 
-enum call_column table_column_count(const struct call_table *table)
+bool call_table_has_column(const struct call_table *table, enum call_column column)
 {
     ARRAY_EACH (row, table->rows) {
-        if (row->cases[COLUMN_BREAK_WATCH].name != NULL) {
-            return CALL_COLUMNS;
+        if (row->cases[column].name != NULL) {
+            return true;
         }
     }
-    return COLUMN_BREAK_WATCH;
+    return false;
 }
 
-const char *plain_case_title(const struct call_table *table, enum plain_case plain)
+const char *case_title(const struct call_table *table, const struct call_case *c)
 {
-    switch (plain) {
-    case PLAIN_NO_FAULTS: return "without faults";
-    case PLAIN_OUTAGE:
+    if (c == &table->plain[PLAIN_OUTAGE]) {
         return text_printf(table->mem, "an outage of %s",
                            duration_text(table->outage_ns, table->mem));
-    default: return "the final outage";
     }
+    if (c == &table->plain[PLAIN_FINAL_OUTAGE]) {
+        return "the final outage";
+    }
+    return c->title != NULL ? c->title : "without faults";
 }
 
 const char *table_legend(const struct call_table *table)
@@ -46,7 +45,7 @@ const char *table_legend(const struct call_table *table)
     static const char *const meanings[CASE_RESULTS] = {
         [RESULT_KNOWN] = " known: --known accepts its failure.",
         [RESULT_NOT_RUN] = " A dot: the case has not run.",
-        [RESULT_MISSED] = " missed: the call did not come, or the outage hit no instance.",
+        [RESULT_MISSED] = " missed: the fault did not hit its call, or the outage hit no instance.",
         [RESULT_UNDECIDED] = " ?: the case is undecided."};
     struct buf text = {.mem = table->mem};
     bool has_result[CASE_RESULTS] = {0};
@@ -56,13 +55,17 @@ const char *table_legend(const struct call_table *table)
     for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
         has_result[c->result] |= c->name != NULL;
         has_restart |= c->restarts > 0;
-        late_ns = MAX(late_ns, c->delay_ns);
+    }
+    ARRAY_EACH (row, table->rows) {
+        late_ns = MAX(late_ns, row->cases[COLUMN_LATE_REQUEST].delay_ns);
     }
     buf_printf(&text, "slow: delayed %s. late: by %s.",
                table->ttl_ns > 0 ? "just within the lease" : "by less than 5s",
                duration_text(late_ns, table->mem));
-    if (table_column_count(table) == CALL_COLUMNS) {
-        buf_add_str(&text, " compact: broken, with a compaction.");
+    for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
+        if (call_columns[column].legend != NULL && call_table_has_column(table, column)) {
+            buf_printf(&text, " %s", call_columns[column].legend);
+        }
     }
     for (enum case_result result = 0; result < CASE_RESULTS; result++) {
         buf_add_str(&text, has_result[result] && meanings[result] != NULL ? meanings[result] : "");
@@ -90,47 +93,134 @@ static const char *cell_of(const struct call_table *table, const struct call_cas
                : text_printf(table->mem, "%s%s", cell_texts[c->result], c->restarts > 0 ? "*" : "");
 }
 
-/* The text of a call is ASCII. A long one continues on further lines. */
-static void add_row(const struct call_table *table, const struct call_row *row, const char *stage,
-                    int call_columns, struct buf *out)
+static const char *label_of(const struct call_table *table, const struct call_row *row)
 {
-    const char *text = row->text;
-    const int room = call_columns - 2;
-    buf_printf(out, "%-*s%-*.*s", STAGE_COLUMNS, stage, call_columns, room, text);
-    for (enum call_column column = 0; column < table_column_count(table); column++) {
-        buf_printf(out, "%-*s", CELL_COLUMNS, cell_of(table, &row->cases[column]));
+    return row->similar.count == 0
+               ? row->text
+               : text_printf(table->mem, "%s and %zu similar", row->text, row->similar.count);
+}
+
+/* Returns the beginning of the text that fits into `room` columns, and removes it from *rest. Sets
+ * the columns that it takes. */
+static struct slice take_line(struct slice *rest, int room, int *width)
+{
+    const struct slice text = *rest;
+    *width = 0;
+    while (rest->len > 0) {
+        const size_t bytes = MAX(slice_utf8_length(*rest), (size_t)1);
+        wchar_t character = L'?';
+        (void)mbrtowc(&character, (const char *)rest->ptr, bytes, &(mbstate_t){0});
+        const int own = wcwidth(character) >= 0 ? wcwidth(character) : 1;
+        if (*width + own > room) {
+            break;
+        }
+        *width += own;
+        *rest = slice_from(*rest, bytes);
     }
-    end_line(out);
-    for (size_t at = (size_t)room; at < strlen(text); at += (size_t)room) {
-        buf_printf(out, "%*s%.*s\n", STAGE_COLUMNS + 1, "", room, text + at);
+    return slice_of(text.ptr, text.len - rest->len);
+}
+
+struct grid {
+    const struct call_table *table;
+    int widths[CALL_COLUMNS]; /* 0: the grid lacks that column */
+    int call_width;
+};
+
+static bool grid_has_row(const struct grid *grid, const struct call_row *row)
+{
+    bool found = false;
+    for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
+        found |= grid->widths[column] > 0 && row->cases[column].name != NULL;
+    }
+    return found;
+}
+
+static struct grid grid_of(const struct call_table *table, enum column_group group)
+{
+    struct grid grid = {.table = table};
+    int room = WIDTH - STAGE_COLUMNS;
+    for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
+        const char *const *headings = call_columns[column].headings;
+        if (call_columns[column].group == group && call_table_has_column(table, column)) {
+            const size_t longest = MAX(strlen(headings[0]), strlen(headings[1]));
+            grid.widths[column] = MAX(CELL_COLUMNS, (int)longest + 1);
+            room -= grid.widths[column];
+        }
+    }
+    ARRAY_EACH (row, table->rows) {
+        struct slice label = slice_str(label_of(table, row));
+        int width = 0;
+        (void)take_line(&label, room - 2, &width);
+        grid.call_width = MAX(grid.call_width, grid_has_row(&grid, row) ? width + 2 : 0);
+    }
+    return grid;
+}
+
+static void add_headings(const struct grid *grid, struct buf *out)
+{
+    for (size_t line = 0; line < 2; line++) {
+        buf_printf(out, "%*s%-*s", STAGE_COLUMNS, "", grid->call_width, line == 1 ? "call" : "");
+        for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
+            if (grid->widths[column] > 0) {
+                buf_printf(out, "%-*s", grid->widths[column], call_columns[column].headings[line]);
+            }
+        }
+        end_line(out);
     }
 }
 
-static void add_grid(const struct call_table *table, struct buf *out)
+/* A long call continues on further lines. */
+static void add_row(const struct grid *grid, const struct call_row *row, const char *stage,
+                    struct buf *out)
 {
-    const enum call_column columns = table_column_count(table);
-    size_t longest = 0;
-    ARRAY_EACH (row, table->rows) {
-        longest = MAX(longest, row->is_left_out ? 0 : strlen(row->text));
-    }
-    const int call_columns = (int)MIN(longest + 2, WIDTH - STAGE_COLUMNS - columns * CELL_COLUMNS);
-    buf_printf(out, "%*s%-*s%-*s%s", STAGE_COLUMNS + call_columns, "", 3 * CELL_COLUMNS, "request",
-               3 * CELL_COLUMNS, "response", columns == CALL_COLUMNS ? "watch" : "");
-    end_line(out);
-    buf_printf(out, "%*s%-*s", STAGE_COLUMNS, "", call_columns, "call");
-    for (enum call_column column = 0; column < columns; column++) {
-        buf_printf(out, "%-*s", CELL_COLUMNS, column_headings[column]);
+    struct slice rest = slice_str(label_of(grid->table, row));
+    int width = 0;
+    buf_printf(out, "%-*s", STAGE_COLUMNS, stage);
+    buf_add_slice(out, take_line(&rest, grid->call_width - 2, &width));
+    buf_printf(out, "%*s", grid->call_width - width, "");
+    for (enum call_column column = 0; column < CALL_COLUMNS; column++) {
+        if (grid->widths[column] > 0) {
+            buf_printf(out, "%-*s", grid->widths[column],
+                       cell_of(grid->table, &row->cases[column]));
+        }
     }
     end_line(out);
+    while (rest.len > 0) {
+        buf_printf(out, "%*s", STAGE_COLUMNS + 1, "");
+        buf_add_slice(out, take_line(&rest, grid->call_width - 2, &width));
+        end_line(out);
+    }
+}
+
+static void add_grid(const struct call_table *table, enum column_group group, struct buf *out)
+{
+    const struct grid grid = grid_of(table, group);
     enum call_stage stage = STAGES;
+    if (grid.call_width == 0) {
+        return;
+    }
+    add_headings(&grid, out);
     ARRAY_EACH (row, table->rows) {
-        if (!row->is_left_out) {
-            add_row(table, row, row->stage != stage ? call_stage_names[row->stage] : "",
-                    call_columns, out);
+        if (grid_has_row(&grid, row)) {
+            add_row(&grid, row, row->stage != stage ? call_stage_names[row->stage] : "", out);
             stage = row->stage;
         }
     }
     buf_add_u8(out, '\n');
+}
+
+/* Only a locale of UTF-8 knows which characters take two columns. */
+static void add_grids(const struct call_table *table, struct buf *out)
+{
+    locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    locale_t before = uselocale(utf8);
+    for (enum column_group group = 0; group < COLUMN_GROUPS; group++) {
+        add_grid(table, group, out);
+    }
+    (void)uselocale(before);
+    if (utf8 != (locale_t)0) {
+        freelocale(utf8);
+    }
     text_wrap(out, table_legend(table), 0, WIDTH);
 }
 
@@ -142,19 +232,16 @@ static void add_labelled(const char *label, const char *text, struct buf *out)
     text_wrap(out, text, STAGE_COLUMNS, WIDTH - STAGE_COLUMNS);
 }
 
-static void add_plain_cases(const struct call_table *table, struct buf *out)
+static void add_cases_without_call(const struct call_table *table, struct buf *out)
 {
-    struct text_list parts = {0};
-    for (enum plain_case plain = 0; plain < PLAIN_CASES; plain++) {
-        const struct call_case *c = &table->plain[plain];
+    for (size_t i = 0; i < PLAIN_CASES + table->further.count; i++) {
+        const struct call_case *c = case_at(table, i);
         if (c->name != NULL) {
             const char *word = c->result == RESULT_FAILED ? "FAIL" : case_result_names[c->result];
-            text_list_add(&parts,
-                          text_printf(table->mem, "%s: %s", plain_case_title(table, plain), word),
-                          table->mem);
+            add_labelled(i == 0 ? "also" : "",
+                         text_printf(table->mem, "%s: %s", case_title(table, c), word), out);
         }
     }
-    add_labelled("also", text_list_join(parts, "; ", table->mem), out);
 }
 
 static void add_left_out(const struct call_table *table, struct buf *out)
@@ -192,9 +279,9 @@ void call_table_text(const struct call_table *table, struct buf *out)
 {
     buf_printf(out, "A fault at each call of %s\n", table->title);
     if (table->rows.count > 0) {
-        add_grid(table, out);
+        add_grids(table, out);
     }
-    add_plain_cases(table, out);
+    add_cases_without_call(table, out);
     ARRAY_EACH (gap, table->gaps) {
         add_labelled("untested", *gap, out);
     }

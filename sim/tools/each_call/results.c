@@ -2,6 +2,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "journal/key_pattern.h"
 #include "journal/known.h"
 #include "runner/moments.h"
 
@@ -38,23 +39,46 @@ bool description_has_miss(struct slice description)
     return read_u8(&r) != MISS_NONE;
 }
 
-/* An enum miss, and the number of restarts during a start. */
+const char *description_other_hit(const struct call_table *table, const struct call_case *c,
+                                  struct slice description)
+{
+    struct reader r = reader_of(description);
+    const enum miss miss = read_u8(&r);
+    (void)read_u32(&r);
+    if (c->row == NULL || r.failed || miss != MISS_NONE) {
+        return NULL;
+    }
+    const struct slice key = slice_from(description, sizeof(uint8_t) + sizeof(uint32_t));
+    const char *pattern = key.len > 0 ? key_pattern(key, table->mem) : NULL;
+    if (pattern == NULL || is_same_text(pattern, c->row->key)) {
+        return NULL;
+    }
+    /* A random name need not look like an ID each time, so the pattern alone does not tell. */
+    bool is_other = c->row->key == NULL || !call_key_matches(c->row->key, key);
+    ARRAY_EACH (row, table->listed) {
+        is_other |= row->method == c->row->method && is_same_text(row->key, pattern) &&
+                    is_same_text(row->operation, c->row->operation);
+    }
+    return is_other ? pattern : NULL;
+}
+
+/* An enum miss, the number of restarts during a start, and the key of the call that was hit. */
 void case_describe_run(const struct run *run, struct buf *out)
 {
     const struct journal *journal = run_journal(run);
-    bool is_missed = false;
+    const struct call_hit *hit = NULL;
     uint32_t restarts = 0;
     for (size_t i = 0; i < journal->s->step_count; i++) {
-        const char *label = journal->s->steps[i].label;
-        is_missed |=
-            label != NULL && strcmp(label, FAULT_LABEL) == 0 && journal->steps[i].call.count == 0;
+        hit = is_same_text(journal->s->steps[i].label, FAULT_LABEL) ? &journal->steps[i].call : hit;
     }
     for (size_t i = 0; i < journal->instance_count; i++) {
         restarts += journal->instances[i].restarts_during_start;
     }
-    const enum miss miss = is_missed ? MISS_CALL : MISS_NONE;
+    const enum miss miss = hit != NULL && hit->count == 0 ? MISS_CALL : MISS_NONE;
+    struct slice keys = slice_str(hit != NULL && hit->count > 0 ? hit->main_keys : "");
     buf_add_u8(out, outage_has_missed(journal) ? MISS_OUTAGE : miss);
     buf_add_u32(out, restarts);
+    buf_add_slice(out, slice_cut(&keys, '\n'));
 }
 
 /* Gives the case the worst failure that --known does not accept, or else the first. */
@@ -111,14 +135,14 @@ void case_add_run(const struct call_table *table, struct call_case *c,
                   const struct campaign_run *run)
 {
     struct reader r = reader_of(run->description); /* empty if the run has crashed its process */
-    const bool is_missed = read_u8(&r) != MISS_NONE;
+    const bool is_missed =
+        read_u8(&r) != MISS_NONE || description_other_hit(table, c, run->description) != NULL;
     const uint64_t restarts = read_u32(&r);
-    struct call_case own = {.name = c->name,
-                            .delay_ns = c->delay_ns,
-                            .verdict =
-                                run->summary->rule != NULL ? VERDICT_PASS : run->summary->verdict,
-                            .seed = run->seed,
-                            .trace_hash = run->summary->trace_hash};
+    struct call_case own = *c;
+    own.verdict = run->summary->rule != NULL ? VERDICT_PASS : run->summary->verdict;
+    own.seed = run->seed;
+    own.trace_hash = run->summary->trace_hash;
+    own.failure = own.reason = NULL;
     take_failure(table, run, &own);
     own.result = result_of(&own, is_missed);
     own.runs = 1;

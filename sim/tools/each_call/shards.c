@@ -11,6 +11,7 @@ static void transfer_case(struct codec *io, struct call_case *c)
 {
     c->name = codec_optional_text(io, c->name);
     if (c->name != NULL) {
+        c->title = codec_optional_text(io, c->title);
         c->delay_ns = codec_time(io, c->delay_ns);
         c->runs = codec_number(io, c->runs);
         c->result = codec_choice(io, c->result, CASE_RESULTS);
@@ -30,7 +31,15 @@ static void transfer_table(struct codec *io, struct call_table *table)
     table->ttl_ns = codec_time(io, table->ttl_ns);
     table->outage_ns = codec_time(io, table->outage_ns);
     codec_constant(io, PLAIN_CASES);
+    codec_constant(io, CALL_COLUMNS);
+    CODEC_EACH (io, further, table->further) {
+        further->script = codec_choice(io, further->script, SCRIPTS);
+    }
     CODEC_EACH (io, row, table->rows) {
+        if (row->cases == NULL) {
+            row->cases = mem_zalloc(io->mem, CALL_COLUMNS, sizeof(row->cases[0]));
+        }
+        codec_texts(io, &row->similar);
         row->stage = codec_choice(io, row->stage, STAGES);
         row->text = codec_text(io, row->text);
         row->is_left_out = codec_flag(io, row->is_left_out);

@@ -97,17 +97,34 @@ static void note_unread_calls(struct call_table *table, const struct journal *jo
     }
 }
 
+static bool has_proxy(const struct scenario *s)
+{
+    bool found = false;
+    for (size_t i = 0; i < s->app_count; i++) {
+        found |= app_is_proxy(&s->apps[i]) || app_serves_load(s, i);
+    }
+    return found;
+}
+
+/* A program may talk only to another one. But calls through a proxy are not seen, and a table
+ * without any row tests nothing. */
 static void note_silent_applications(struct call_table *table)
 {
     for (size_t i = 0; i < table->s->app_count; i++) {
         const struct app_spec *app = &table->s->apps[i];
-        bool is_silent = (table->tested & app_instances(app)) != 0;
-        ARRAY_EACH (row, table->rows) {
-            is_silent &= row->app != app;
+        if ((table->tested & ~table->callers & app_instances(app)) == 0) {
+            continue;
         }
-        if (is_silent) {
+        if (table->callers == 0 || has_proxy(table->s)) {
             add_gap(table, text_printf(table->mem, "%s has made no call that Quorate could read.",
                                        app->name));
+        } else {
+            text_list_add(&table->notes,
+                          text_printf(table->mem,
+                                      "%s does not call etcd, so it has no rows. Its checks apply "
+                                      "in each case.",
+                                      app->name),
+                          table->mem);
         }
     }
 }
@@ -131,6 +148,7 @@ static void take_calls(struct call_table *table, enum plain_case plain, const st
     const bool is_good = has_passed(table, run);
     if (plain == PLAIN_OUTAGE) {
         list_recovery_calls(table, run_journal(run), is_good);
+        note_silent_applications(table);
         if (!is_good) {
             add_gap(table,
                     "The calls of its recovery get no faults until the outage alone passes.");
@@ -140,7 +158,9 @@ static void take_calls(struct call_table *table, enum plain_case plain, const st
     } else {
         list_first_calls(table, run_journal(run));
         note_unread_calls(table, run_journal(run));
-        note_silent_applications(table);
+        if (table->callers == 0) {
+            note_silent_applications(table);
+        }
         note_random_events(table);
     }
 }
@@ -277,17 +297,17 @@ static int make_table(struct call_table *table, const struct each_call_options *
     err = err != 0 ? err : outfile_check(table->path, OUTFILE_CASES, why);
     err = err != 0 ? err : outfile_check(page_path(table), OUTFILE_TABLE_PAGE, why);
     err = err != 0 ? err : list_calls(table, PLAIN_NO_FAULTS, "no-faults", why);
-    if (err == 0 && table->rows.count > 0) {
+    if (err == 0 && table->listed.count > 0) {
         err = list_calls(table, PLAIN_OUTAGE, "outage", why);
     }
     if (err != 0) {
         return err;
     }
-    if (table->rows.count > 0 && has_final_outage(table)) {
+    if (table->listed.count > 0 && options->rows == NULL && has_final_outage(table)) {
         table->plain[PLAIN_FINAL_OUTAGE] =
             (struct call_case){.name = "final-outage", .result = RESULT_NOT_RUN};
     }
-    cases_choose(table, options->calls_max);
+    cases_choose(table, options);
     scenario_file_write(table, &text);
     return outfile_write(table->path, OUTFILE_CASES, buf_slice(&text), why);
 }
@@ -322,6 +342,21 @@ static void note_missed_outage(struct campaign *c, struct call_table *table,
     }
 }
 
+static void note_other_hit(struct campaign *c, struct call_table *table,
+                           const struct call_case *own, const struct campaign_run *run)
+{
+    const char *key = description_other_hit(table, own, run->description);
+    if (key != NULL && !table->has_other_hit) {
+        table->has_other_hit = true;
+        campaign_add_gap(c, table->s,
+                         text_printf(table->mem,
+                                     "With seed %llu, the case %s hits a call of %s in place of "
+                                     "its own.",
+                                     (unsigned long long)run->seed, own->name,
+                                     key_text(key, table->mem)));
+    }
+}
+
 static void on_counted(struct campaign_sink *sink, const struct campaign_run *run)
 {
     for (size_t k = 0; k < tables_of(sink)->list.count; k++) {
@@ -333,6 +368,7 @@ static void on_counted(struct campaign_sink *sink, const struct campaign_run *ru
                 case_add_run(table, c, run);
                 table_note_run(table, c, run);
                 note_missed_outage(tables_of(sink)->campaign, table, run);
+                note_other_hit(tables_of(sink)->campaign, table, c, run);
             }
         }
     }

@@ -13,6 +13,18 @@ void campaign_command_init(struct campaign_command *c, const char *build, struct
         .line = campaign_line_of_build(build), .known.list.mem = mem, .unreached.mem = mem};
 }
 
+/* Returns one of the given options that only a table has; NULL: there is none. */
+static const char *table_option_of(const struct each_call_options *options)
+{
+    if (options->calls_max != 0) {
+        return "--max-calls";
+    }
+    if (options->rows != NULL) {
+        return "--rows";
+    }
+    return options->dir != NULL ? "--table-dir" : NULL;
+}
+
 /* Runs on real processes mostly wait, and take too long for many seeds. */
 int campaign_command_open(struct campaign_command *c, struct mem *mem, struct messages *messages)
 {
@@ -24,8 +36,8 @@ int campaign_command_open(struct campaign_command *c, struct mem *mem, struct me
         messages_error(messages, "give either --each-call or --baseline");
         return ERR_USAGE;
     }
-    if (!c->each_call.is_given && (c->each_call.calls_max != 0 || c->each_call.dir != NULL)) {
-        const char *option = c->each_call.calls_max != 0 ? "--max-calls" : "--table-dir";
+    const char *option = table_option_of(&c->each_call);
+    if (!c->each_call.is_given && option != NULL) {
         messages_error(messages, "%s needs --each-call", option);
         messages_blame(messages, option, 0);
         return ERR_USAGE;

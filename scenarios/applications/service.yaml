@@ -57,4 +57,6 @@ until: 120s
 
 expect:
   - {during: 100s .. end, longest-unserved: "<= 15s"}
+  # - {at: end, open-connections: "<= 10"}    # finds a client that is created for each retry
+  # - {during: 100s .. end, watch-lag: "<= 15s"}    # needs `holds`, and a step that writes under its prefix
   # - {at: end, most-leaders: "<= 1"}    # also requires a takeover by another instance

@@ -63,17 +63,41 @@ static void describe_calls(const struct figures *figures, size_t group, struct b
     }
 }
 
+/* Appends the figure as each instance has it. */
+static void describe_instances(const struct figures *figures, const struct figure *of_app,
+                               struct buf *text)
+{
+    size_t count = 0;
+    ARRAY_EACH (f, figures->of_instances) {
+        if (f->figure.group != of_app->group || f->figure.kind != of_app->kind) {
+            continue;
+        }
+        buf_printf(text, "%s%s ", text_comma(count++), f->name);
+        if (f->figure.bounds.unseen == UNSEEN_CHANGE) {
+            figure_write(f->figure.kind, f->figure.value, text);
+        } else {
+            figure_write_summary(&f->figure, text);
+        }
+    }
+}
+
 static void print_calls(const struct journal *journal, struct buf *out)
 {
     struct figures figures = figures_of_run(journal);
     struct buf text = {.mem = journal->mem};
-    for (size_t i = 0; i < figures.list.count; i++) {
-        const struct figure *f = &figures.list.items[i];
+    ARRAY_EACH (f, figures.list) {
+        buf_clear(&text);
         if (f->kind == FIGURE_CALLS_SERVED) {
-            buf_clear(&text);
             buf_printf(&text, "%s: ", scenario_group_name(journal->s, f->group));
             describe_calls(&figures, f->group, &text);
             print_titled("calls", buf_cstr(&text), out);
+        } else if (f->kind == FIGURE_OPEN_CONNECTIONS) {
+            buf_add_str(&text, "most open connections to members: ");
+            describe_instances(&figures, f, &text);
+            print_titled("sockets", buf_cstr(&text), out);
+        } else if (f->kind == FIGURE_WATCH_LAG) {
+            describe_instances(&figures, f, &text);
+            print_titled("watch lag", buf_cstr(&text), out);
         }
     }
     buf_fini(&text);

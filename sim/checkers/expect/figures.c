@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "figures/app_calls.h"
 #include "impl.h"
+#include "scenario/holdings.h"
 
 struct figure_checking {
     struct journal *journal;
@@ -195,9 +196,31 @@ static bool is_limited_by(const struct figure *f, const struct figure_expect *e)
     return f->kind == e->kind && (f->group == e->group || e->group == GROUP_EACH);
 }
 
-/* Says why a run has no value of a metric, and how to get one. */
-static struct explanation why_missing(enum figure_kind kind)
+/* GROUP_EACH stands for any application. */
+static bool has_declared_watch(const struct journal *journal, size_t group)
 {
+    for (size_t i = 0; i < scenario_group_count(journal->s); i++) {
+        if ((group == GROUP_EACH || group == i) && app_declares_watch(journal, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Says why a run has no value of a metric, and how to get one. */
+static struct explanation why_missing(const struct journal *journal, enum figure_kind kind,
+                                      size_t group)
+{
+    if (kind == FIGURE_WATCH_LAG && !has_declared_watch(journal, group)) {
+        return (struct explanation){.why = "no watch is declared",
+                                    .advice = "add `holds: {watch: PREFIX}` to the application, or "
+                                              "pass --holds watch=PREFIX"};
+    }
+    if (kind == FIGURE_WATCH_LAG && journal_can(journal, HAS_VIRTUAL_TIME)) {
+        return (struct explanation){
+            .why = "no instance had a change to receive under a declared watch in this time",
+            .advice = "write such keys in a step with `every`"};
+    }
     if (figure_types[kind].scopes == OF_CALLS) {
         return (struct explanation){
             .why = "no call of an application was seen in this time (proxies, real processes and "
@@ -269,14 +292,14 @@ static void check_missing(struct figure_checking *j, const struct figure_expect 
     begin_text(j, subject_of(j->journal, e->kind, group), &text);
     const struct instance_view *view =
         figure_types[e->kind].scopes == OF_CALLS ? unconnected_instance(j->journal, group) : NULL;
-    struct explanation missing = why_missing(e->kind);
+    struct explanation missing = why_missing(j->journal, e->kind, group);
     if (view != NULL) {
         missing.why = text_printf(j->journal->mem, "%s never connected to a member", view->name);
         missing.advice = "let it take the address of etcd from $ETCDCTL_ENDPOINTS; `quorate run "
                          "--verbose` shows its output";
     }
     buf_printf(&text, " cannot be checked: %s", missing.why);
-    if (view == NULL && group != e->group) {
+    if (view == NULL && group != e->group && e->kind != FIGURE_WATCH_LAG) {
         buf_add_str(&text,
                     "\nWithout a group name, the expectation applies to each client group. A "
                     "client whose rate is not `open` sends nothing while it waits for a response.");
@@ -302,10 +325,16 @@ static void check_other_calls(struct figure_checking *j, const struct figure_exp
                               size_t group)
 {
     const bool has_figure = figures_find(&j->figures, e->kind, group) != NULL;
+    if (e->kind == FIGURE_WATCH_LAG) { /* its bounds allow for calls that were not read */
+        if (!has_figure && app_declares_watch(j->journal, group)) {
+            check_missing(j, e, group);
+        }
+        return;
+    }
     /* A canary gives longest-unserved a value even if no call is known. */
     const bool has_calls = figures_find(&j->figures, FIGURE_CALLS_SERVED, group) != NULL;
-    const struct instance_view *unseen =
-        app_unseen_instance(j->journal, group, has_figure && has_calls);
+    const struct instance_view *unseen = app_unseen_instance(
+        j->journal, group, has_figure && (has_calls || e->kind == FIGURE_OPEN_CONNECTIONS));
     if (unseen != NULL) {
         struct buf text = {.mem = j->journal->mem};
         begin_text(j, subject_of(j->journal, e->kind, group), &text);
@@ -381,6 +410,10 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
     const struct scenario *s = j->journal->s;
     size_t missing = e->group;
     bool found = false;
+    if (e->kind == FIGURE_WATCH_LAG && e->group == GROUP_EACH && scenario_load_holds_watch(s) &&
+        !has_declared_watch(j->journal, GROUP_EACH)) {
+        return; /* the parser has added this limit for those clients, as `watch-staleness` */
+    }
     ARRAY_EACH (f, j->figures.list) {
         if (!is_limited_by(f, e)) {
             continue;

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/bisect.h"
+#include "base/macros.h"
 #include "base/ordered.h"
 
 void periods_note(struct periods *p, struct mem *mem, int64_t time_ns, bool holds)
@@ -34,6 +35,24 @@ void periods_order(struct periods *p, struct mem *mem)
         }
     }
     p->count = kept;
+}
+
+struct periods periods_common(const struct periods *a, const struct periods *b, struct mem *mem)
+{
+    struct periods common = {0};
+    for (size_t i = 0, k = 0; i < a->count && k < b->count;) {
+        const int64_t from_ns = MAX(a->items[i].from_ns, b->items[k].from_ns);
+        const int64_t to_ns = MIN(a->items[i].to_ns, b->items[k].to_ns);
+        if (from_ns < to_ns) {
+            periods_add(&common, mem, from_ns, to_ns);
+        }
+        if (a->items[i].to_ns == to_ns) {
+            i++;
+        } else {
+            k++;
+        }
+    }
+    return common;
 }
 
 size_t periods_first_until(const struct periods *p, int64_t time_ns)

@@ -7,11 +7,6 @@
 
 #define LASTING_FAILURES 3 /* fewer may each have met a failover of its own */
 
-struct instances {
-    const struct instance_view *items;
-    size_t count;
-};
-
 static bool has_known_calls(struct instances all)
 {
     bool has_calls = false;
@@ -24,7 +19,7 @@ static bool has_known_calls(struct instances all)
     return has_calls;
 }
 
-static struct instances all_instances_of(const struct journal *journal, size_t group)
+struct instances all_instances_of(const struct journal *journal, size_t group)
 {
     const struct app_spec *app = scenario_group_app(journal->s, group);
     size_t first = app != NULL ? app->first : journal->s->instance_count;
@@ -35,8 +30,7 @@ static struct instances all_instances_of(const struct journal *journal, size_t g
     return (struct instances){&journal->instances[first], count};
 }
 
-/* Returns none if their calls are not known. */
-static struct instances instances_of(const struct journal *journal, size_t group)
+struct instances known_instances_of(const struct journal *journal, size_t group)
 {
     const struct instances all = all_instances_of(journal, group);
     return has_known_calls(all) ? all : (struct instances){0};
@@ -97,7 +91,7 @@ static bool has_met_fault(const struct journal *journal, const struct app_reques
 
 uint64_t app_instances_behind(const struct measuring *m, const struct figure *figure)
 {
-    const struct instances all = instances_of(m->journal, figure->group);
+    const struct instances all = known_instances_of(m->journal, figure->group);
     struct intervals periods = serving_periods(m);
     uint64_t set = 0;
     ARRAY_EACH (view, all) {
@@ -115,7 +109,7 @@ uint64_t app_instances_behind(const struct measuring *m, const struct figure *fi
 /* With `has_rest`, the upper bound includes the rest of a wait that outlasts the timeline. */
 static struct bounds longest_unserved(const struct measuring *m, size_t group, bool has_rest)
 {
-    const struct instances all = instances_of(m->journal, group);
+    const struct instances all = known_instances_of(m->journal, group);
     struct intervals periods = serving_periods(m);
     struct bounds longest = {0};
     ARRAY_EACH (view, all) {
@@ -209,7 +203,7 @@ static struct bounds bounds_of(const struct call_counts *c, enum figure_kind kin
 
 void measure_app_calls(struct measuring *m, size_t group)
 {
-    const struct instances all = instances_of(m->journal, group);
+    const struct instances all = known_instances_of(m->journal, group);
     struct call_counts counts = {0};
     if (all.count == 0 && !group_has_canary(m->journal, group)) {
         return;
@@ -230,7 +224,7 @@ void measure_app_calls(struct measuring *m, size_t group)
 
 int64_t app_denied_calls(const struct journal *journal, size_t group)
 {
-    const struct instances all = instances_of(journal, group);
+    const struct instances all = known_instances_of(journal, group);
     int64_t count = 0;
     ARRAY_EACH (view, all) {
         ARRAY_EACH (r, view->requests.list) {
@@ -245,7 +239,7 @@ bool app_calls_keep_failing(const struct journal *journal, size_t group, int64_t
 {
     const struct measuring whole = {
         .journal = journal, .from_ns = journal->zero_ns, .to_ns = journal->end_ns};
-    const struct instances all = instances_of(journal, group);
+    const struct instances all = known_instances_of(journal, group);
     struct intervals periods = serving_periods(&whole);
     bool keeps_failing = false;
     ARRAY_EACH (period, periods) {
@@ -255,7 +249,9 @@ bool app_calls_keep_failing(const struct journal *journal, size_t group, int64_t
         ARRAY_EACH (view, all) {
             ARRAY_EACH (r, view->requests.list) {
                 if ((r->result == APP_FAILED || r->is_denied) && app_request_is_call(r) &&
-                    r->sent_ns >= period->from_ns && r->end_ns < period->to_ns) {
+                    r->sent_ns >= period->from_ns && r->end_ns < period->to_ns &&
+                    !app_watch_has_moved(&view->requests, (size_t)(r - view->requests.list.items),
+                                         r->error, r->end_ns, r->end_ns + harmless_ns)) {
                     first_ns = MIN(first_ns, r->sent_ns);
                     last_ns = MAX(last_ns, r->sent_ns);
                     failed++;

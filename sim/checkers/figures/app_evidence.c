@@ -109,6 +109,11 @@ void figures_explain_calls(const struct journal *journal, const struct figure *f
     if (figure_types[figure->kind].scopes != OF_CALLS) {
         return;
     }
+    if (figure->kind == FIGURE_WATCH_LAG || figure->kind == FIGURE_OPEN_CONNECTIONS) {
+        *origin = (figure->kind == FIGURE_WATCH_LAG ? explain_watch_lag
+                                                    : explain_app_connections)(&m, figure, out);
+        return;
+    }
     for (uint64_t rest = app_instances_behind(&m, figure); rest != 0; rest &= rest - 1) {
         size_t before = lines.count;
         gather(&journal->instances[__builtin_ctzll(rest)], figure->kind, origin, &lines);

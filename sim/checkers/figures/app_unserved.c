@@ -54,6 +54,17 @@ struct intervals serving_periods(const struct measuring *m)
     return periods;
 }
 
+struct periods serving_times(const struct measuring *m, struct mem *mem)
+{
+    const struct intervals serving = serving_periods(m);
+    struct periods times = {0};
+    ARRAY_EACH (period, serving) {
+        periods_add(&times, mem, period->from_ns, period->to_ns);
+    }
+    mem_free(m->journal->mem, serving.items);
+    return times;
+}
+
 /* The success of some requests says nothing about others, so each of these sets is taken alone. */
 enum request_set {
     ALL_REQUESTS,

@@ -17,6 +17,25 @@ void figure_add_bounded(struct measuring *m, enum figure_kind kind, size_t group
         (struct figure){.kind = kind, .group = group, .value = value, .bounds = bounds};
 }
 
+void figure_add_instance(struct measuring *m, enum figure_kind kind, size_t group, size_t instance,
+                         struct bounds bounds)
+{
+    struct figures *figures = &m->figures;
+    figure_add_bounded(m, kind, group, bounds.lower, bounds);
+    const struct figure own = figures->list.items[--figures->list.count];
+    *ARRAY_PUSH(figures->mem, figures->of_instances) =
+        (struct instance_figure){own, instance, m->journal->instances[instance].name};
+    const struct figure *others = figures_find(figures, kind, group);
+    bounds = own.bounds;
+    if (others != NULL) { /* it is the last one */
+        bounds.lower = MAX(bounds.lower, others->bounds.lower);
+        bounds.upper = MAX(bounds.upper, others->bounds.upper);
+        bounds.unseen |= others->bounds.unseen;
+        figures->list.count--;
+    }
+    figure_add_bounded(m, kind, group, bounds.lower, bounds);
+}
+
 int64_t figure_overlap_ns(const struct measuring *m, int64_t from_ns, int64_t to_ns)
 {
     from_ns = from_ns > m->from_ns ? from_ns : m->from_ns;
@@ -63,8 +82,13 @@ static struct figures measure_all(struct measuring m)
     }
     for (size_t group = 0; group < scenario_group_count(journal->s); group++) {
         measure_group(&m, group);
+        if (scenario_group_app(journal->s, group) != NULL) {
+            measure_app_connections(&m, group);
+            measure_watch_lag(&m, group);
+        }
     }
     measure_group(&m, GROUP_COMMAND);
+    measure_app_connections(&m, GROUP_COMMAND);
     for (size_t i = 0; i < m.figures.list.count && m.is_provisional; i++) {
         widen_for_rest_of_run(&m, &m.figures.list.items[i]);
     }
@@ -94,6 +118,7 @@ struct figures figures_of_run(const struct journal *journal)
 void figures_fini(struct figures *figures)
 {
     mem_free(figures->mem, figures->list.items);
+    mem_free(figures->mem, figures->of_instances.items);
     *figures = (struct figures){.mem = figures->mem};
 }
 

@@ -37,7 +37,10 @@ void figure_add(struct measuring *m, enum figure_kind kind, size_t group, int64_
 /* Widens the bounds to the value if necessary. */
 void figure_add_bounded(struct measuring *m, enum figure_kind kind, size_t group, int64_t value,
                         struct bounds bounds);
-/* Adds the figures of a group, or of GROUP_CLUSTER. */
+/* Adds an instance's own figure, and raises that of its application to it. */
+void figure_add_instance(struct measuring *m, enum figure_kind kind, size_t group, size_t instance,
+                         struct bounds bounds);
+/* Adds the figures of a group, or of GROUP_CLUSTER, except those that each instance has. */
 void measure_group(struct measuring *m, size_t group);
 /* Returns how much of the time from `from_ns` to `to_ns` lies within the interval. */
 int64_t figure_overlap_ns(const struct measuring *m, int64_t from_ns, int64_t to_ns);
@@ -175,6 +178,8 @@ struct intervals {
 
 /* Returns the parts of the interval in which a leader had a quorum. The caller frees the items. */
 struct intervals serving_periods(const struct measuring *m);
+/* The same as periods. */
+struct periods serving_times(const struct measuring *m, struct mem *mem);
 /* Returns the longest time within a serving period in which one instance was not served. */
 struct bounds app_unserved(const struct measuring *period, const struct app_requests *requests);
 /* Like add_last_outage for one instance, if the serving period reaches the end of the timeline. */
@@ -195,7 +200,32 @@ void add_rest_of_period(const struct measuring *m, int64_t counted_ns, int64_t o
  * favourable bounds, in a run whose outcome is otherwise good. */
 int64_t worst_case_unserved_ns(const struct journal *journal, const struct figures *figures);
 
+/* app_watch_lag.c and app_connections.c. An explanation names the instance with the figure's value,
+ * and returns when it got that. */
+void measure_watch_lag(struct measuring *m, size_t group);
+struct failure_origin explain_watch_lag(const struct measuring *m, const struct figure *figure,
+                                        struct buf *out);
+void measure_app_connections(struct measuring *m, size_t group);
+struct failure_origin explain_app_connections(const struct measuring *m,
+                                              const struct figure *figure, struct buf *out);
+
+/* app_moves.c */
+/* True if a member has canceled or refused the request's watch at `time_ns`, for want of a leader
+ * or as compacted, and the instance has replaced it by `due_ns`. */
+bool app_watch_has_moved(const struct app_requests *all, size_t request, const char *error,
+                         int64_t time_ns, int64_t due_ns);
+/* Returns how many canceled watches of the group were not replaced in time. */
+int64_t app_harmful_cancellations(const struct journal *journal, size_t group, int64_t harmless_ns);
+
 /* app_calls.c: the group has to be an application or GROUP_COMMAND. */
+struct instances {
+    const struct instance_view *items;
+    size_t count;
+};
+
+struct instances all_instances_of(const struct journal *journal, size_t group);
+/* Returns none if their calls are not known. */
+struct instances known_instances_of(const struct journal *journal, size_t group);
 void measure_app_calls(struct measuring *m, size_t group);
 /* Returns the upper bound of its longest-unserved, without what follows the timeline. */
 int64_t app_most_unserved_ns(const struct journal *journal, size_t group);

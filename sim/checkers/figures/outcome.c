@@ -182,8 +182,11 @@ static void take_figures(const struct journal *journal, const struct figures *fi
             note_time(journal, f->value, &o->harms[HARM_STALE_WATCH]);
         } else if (f->kind == FIGURE_LOST_LEASES && f->value > 0) {
             o->lost_leases = larger(o->lost_leases, 0) + f->value;
-        } else if (f->kind == FIGURE_CANCELED_WATCHES) {
-            o->harms[HARM_CANCELED_WATCHES] += f->value;
+        } else if (f->kind == FIGURE_CANCELED_WATCHES && f->value > 0) {
+            o->harms[HARM_CANCELED_WATCHES] +=
+                app_harmful_cancellations(journal, f->group, harmless_ns(journal));
+        } else if (f->kind == FIGURE_WATCH_LAG) {
+            note_time(journal, f->value, &o->harms[HARM_APP_WATCH_LAG]);
         } else if (f->kind == FIGURE_UNSERVED) {
             note_time(journal, f->value, &o->harms[HARM_APP_UNSERVED]);
         } else if (f->kind == FIGURE_CALLS_FAILED &&

@@ -37,6 +37,8 @@ static enum growth growth_of(enum figure_kind kind)
     case FIGURE_CALLS_IN_FAULTS:
     case FIGURE_LOST_LEASES:
     case FIGURE_CANCELED_WATCHES:
+    case FIGURE_OPEN_CONNECTIONS:
+    case FIGURE_WATCH_LAG:
     case FIGURE_UNSERVED: return GROWS;
     case FIGURE_WITHOUT_LEADER:
     case FIGURE_SEVERAL_LEADERS: return GROWS_WITH_TIME;
@@ -128,6 +130,7 @@ static bool may_grow_afterwards(const struct measuring *m, const struct figure *
     switch (f->kind) {
     case FIGURE_WRITE_OUTAGE: return since_ns <= REPETITION_NS && !has_later_write(m, f->group);
     case FIGURE_WATCH_STALENESS:
+    case FIGURE_WATCH_LAG:
     case FIGURE_MISSED_EVENTS: return figures_have_open_request(journal, m->to_ns);
     case FIGURE_CALLS_IN_FAULTS:
         return figures_find(&m->figures, FIGURE_CALLS_SERVED, f->group)->bounds.unseen != 0;

@@ -1,6 +1,7 @@
 /* Figures as text, for people and for programs. */
 #include "impl.h"
 
+#include "base/each.h"
 #include "base/json.h"
 
 /* Writes a duration with three digits; from 1000 s on, with whole seconds. */
@@ -113,14 +114,47 @@ static size_t write_group(const struct figures *figures, size_t i, size_t group,
     return i;
 }
 
+/* Writes the figures of each instance of the group, if it has any. */
+static void write_instances(const struct figures *figures, size_t group, struct json *j)
+{
+    struct figures own = {.mem = figures->mem};
+    bool has_any = false;
+    for (size_t instance = 0; instance <= SCENARIO_INSTANCES_MAX; instance++) {
+        const char *name = NULL;
+        own.list.count = 0;
+        ARRAY_EACH (f, figures->of_instances) {
+            if (f->instance == instance && f->figure.group == group) {
+                *ARRAY_PUSH(own.mem, own.list) = f->figure;
+                name = f->name;
+            }
+        }
+        if (name == NULL) {
+            continue;
+        }
+        if (!has_any) {
+            json_key_object(j, "instances");
+        }
+        has_any = true;
+        json_key_object(j, name);
+        write_group(&own, 0, group, j);
+        json_object_end(j);
+    }
+    if (has_any) {
+        json_object_end(j);
+    }
+    figures_fini(&own);
+}
+
 void figures_json(const struct scenario *s, const struct figures *figures, struct json *j)
 {
     json_object(j);
     size_t i = write_group(figures, 0, GROUP_CLUSTER, j);
     json_key_object(j, "groups");
     while (i < figures->list.count) {
-        json_key_object(j, scenario_group_name(s, figures->list.items[i].group));
-        i = write_group(figures, i, figures->list.items[i].group, j);
+        const size_t group = figures->list.items[i].group;
+        json_key_object(j, scenario_group_name(s, group));
+        i = write_group(figures, i, group, j);
+        write_instances(figures, group, j);
         json_object_end(j);
     }
     json_object_end(j);

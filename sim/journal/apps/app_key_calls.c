@@ -153,12 +153,14 @@ static void note_range(const struct reading *r, const Etcdserverpb__RangeRequest
         span.end = single(r, pb_slice(a->kvs[a->n_kvs - 1]->key)).end;
     }
     app_keys_add_read(
-        r->keys, (struct key_read){.span = span,
-                                   .cluster_id = r->header->cluster_id,
-                                   .process = r->keys->process_ends.count,
-                                   .revision = q->revision > 0 ? q->revision : r->header->revision,
-                                   .time_ns = r->now_ns,
-                                   .is_brief = q->keys_only || (q->limit == 1 && !is_single)});
+        r->keys,
+        (struct key_read){.span = span,
+                          .cluster_id = r->header->cluster_id,
+                          .process = r->keys->process_ends.count,
+                          .revision = q->revision > 0 ? q->revision : r->header->revision,
+                          .time_ns = r->now_ns,
+                          .is_brief = q->keys_only || (q->limit == 1 && !is_single)},
+        r->header);
 }
 
 /* Writes ----------------------------------------------------------------------------------------*/

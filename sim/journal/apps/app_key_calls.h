@@ -31,7 +31,11 @@ void app_keys_send_put(struct app_keys *keys, struct slice key, int64_t lease);
 void app_keys_put(struct app_keys *keys, struct slice key, int64_t lease, int64_t now_ns);
 void app_keys_delete(struct app_keys *keys, struct key_span span, int64_t now_ns);
 bool app_keys_has_leased(const struct app_keys *keys, struct slice key, int64_t now_ns);
-void app_keys_add_read(struct app_keys *keys, struct key_read read);
+void app_keys_add_read(struct app_keys *keys, struct key_read read,
+                       const Etcdserverpb__ResponseHeader *header);
+/* Borrows the span, and takes the member and its revision from the header. */
+void app_keys_add_receipt(struct app_keys *keys, struct key_receipt receipt,
+                          const Etcdserverpb__ResponseHeader *header);
 /* Notes another client's key that would keep the instance from getting a lock. */
 void app_keys_add_rival(struct app_keys *keys, struct slice key, int64_t now_ns);
 /* Returns INT64_MAX if it was never noted. */

@@ -49,7 +49,13 @@ void app_keys_request_watch(struct app_decoder *d, size_t request,
                                 .is_of_own_key =
                                     key_span_is_single(span) &&
                                     app_keys_has_leased(keys, span.begin, journal_now(d->journal))};
+    watch->previous = watch->range->last;
     map_put(&keys->watches_by_request, request, watch);
+}
+
+const struct key_watch *app_keys_watch_of(const struct app_keys *keys, size_t request)
+{
+    return map_get(&keys->watches_by_request, request);
 }
 
 static void begin(struct app_decoder *d, struct key_watch *watch,
@@ -75,6 +81,32 @@ static void begin(struct app_decoder *d, struct key_watch *watch,
         range->last->next = watch;
     }
     range->last = watch;
+    app_keys_add_receipt(all->keys,
+                         (struct key_receipt){.kind = RECEIPT_WATCH,
+                                              .span = range->span,
+                                              .revision = watch->seen_revision,
+                                              .time_ns = watch->created_ns},
+                         header);
+}
+
+static void note_events(struct app_decoder *d, const Etcdserverpb__WatchResponse *response)
+{
+    struct app_keys *keys = d->view->requests.keys;
+    for (size_t i = 0; i < response->n_events && keys->records_receipts; i++) {
+        const Mvccpb__KeyValue *kv = response->events[i]->kv;
+        if (kv == NULL) {
+            continue;
+        }
+        const bool is_put = response->events[i]->type == MVCCPB__EVENT__EVENT_TYPE__PUT;
+        const struct key_span span = key_span_of(pb_slice(kv->key), slice_str(""), &keys->scratch);
+        app_keys_add_receipt(keys,
+                             (struct key_receipt){.kind = is_put ? RECEIPT_PUT : RECEIPT_DELETION,
+                                                  .span = app_keys_copy_span(keys, span),
+                                                  .revision = kv->mod_revision,
+                                                  .lease = kv->lease,
+                                                  .time_ns = journal_now(d->journal)},
+                             response->header);
+    }
 }
 
 void app_keys_note_watch(struct app_decoder *d, size_t request,
@@ -98,6 +130,7 @@ void app_keys_note_watch(struct app_decoder *d, size_t request,
         watch->seen_revision = MAX(watch->seen_revision, last != NULL ? last->mod_revision : 0);
         watch->seen_revision =
             MAX(watch->seen_revision, is_caught_up ? response->header->revision : 0);
+        note_events(d, response);
     }
 }
 
@@ -141,7 +174,7 @@ static bool has_waited_for(const struct app_keys *keys, const struct key_watch *
 
 bool app_keys_has_won(const struct app_keys *keys, const struct app_watch *watch)
 {
-    const struct key_watch *own = map_get(&keys->watches_by_request, watch->request);
+    const struct key_watch *own = app_keys_watch_of(keys, watch->request);
     if (own == NULL || own->created_ns == 0 || own->is_of_own_key) {
         return false;
     }

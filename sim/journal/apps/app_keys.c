@@ -178,7 +178,18 @@ struct leased_key_end leased_key_end(const struct app_keys *keys, const struct l
 
 /* Reads and locks -------------------------------------------------------------------------------*/
 
-void app_keys_add_read(struct app_keys *keys, struct key_read read)
+void app_keys_add_receipt(struct app_keys *keys, struct key_receipt receipt,
+                          const Etcdserverpb__ResponseHeader *header)
+{
+    if (keys->records_receipts) {
+        receipt.member_id = header->member_id;
+        receipt.member_revision = header->revision;
+        *PUSH(keys, keys->receipts) = receipt;
+    }
+}
+
+void app_keys_add_read(struct app_keys *keys, struct key_read read,
+                       const Etcdserverpb__ResponseHeader *header)
 {
     const uint64_t source = hash64_mix(read.cluster_id, read.process);
     const uint64_t hash = key_span_hash(read.span, hash64_mix(source, read.is_brief));
@@ -192,6 +203,13 @@ void app_keys_add_read(struct app_keys *keys, struct key_read read)
     }
     known->revision = MAX(known->revision, read.revision);
     known->time_ns = read.time_ns;
+    app_keys_add_receipt(
+        keys,
+        (struct key_receipt){.kind = read.is_brief ? RECEIPT_BRIEF_READ : RECEIPT_READ,
+                             .span = known->span,
+                             .revision = read.revision,
+                             .time_ns = read.time_ns},
+        header);
 }
 
 int64_t app_keys_rival_since(const struct app_keys *keys, struct slice key)

@@ -79,6 +79,11 @@ static bool blames_credentials(const char *error)
     return false;
 }
 
+bool app_error_is_no_leader(const char *error)
+{
+    return error != NULL && strstr(error, "no leader") != NULL;
+}
+
 bool app_request_waits(const struct app_request *request)
 {
     return request->method == METHOD_LOCK || request->method == METHOD_CAMPAIGN ||
@@ -481,7 +486,7 @@ static void end_call(struct app_decoder *d, struct open_call *call,
     }
     /* Go's client resumes a watch after Unavailable, unless the member has no leader. */
     bool is_canceled = !is_abandoned && error != NULL && event->status != GRPC_OK &&
-                       (event->status != GRPC_UNAVAILABLE || strstr(error, "no leader") != NULL);
+                       (event->status != GRPC_UNAVAILABLE || app_error_is_no_leader(error));
     ARRAY_EACH (watch, call->watches) {
         add_loss(d, (struct app_loss){is_canceled ? APP_WATCH_CANCELED : APP_WATCH_CLOSED,
                                       journal_now(d->journal), watch->id, error, watch->request});

@@ -105,6 +105,15 @@ void app_decoder_note_fault(struct app_decoder *d, bool ends_process)
     }
 }
 
+void app_decoder_count_connection(struct app_decoder *d, int change)
+{
+    struct app_requests *all = &d->view->requests;
+    const size_t count = all->connections.count;
+    const int64_t open = count > 0 ? all->connections.items[count - 1].open : 0;
+    *PUSH(d->journal, all->connections) =
+        (struct app_connection_count){journal_now(d->journal), open + change};
+}
+
 static bool has_just_heard(const struct app_decoder *d, const struct app_watch *watch)
 {
     const struct app_request *request = &d->view->requests.list.items[watch->request];

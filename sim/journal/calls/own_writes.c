@@ -28,11 +28,13 @@ static void visit_put(const struct walk *w, const Etcdserverpb__PutRequest *put)
     }
 }
 
-static void visit_delete(const struct walk *w, const Etcdserverpb__DeleteRangeRequest *request)
+static void visit_delete(const struct walk *w, const Etcdserverpb__DeleteRangeRequest *request,
+                         const Etcdserverpb__DeleteRangeResponse *response)
 {
     visit_write(w, (struct own_write){.kind = OWN_DELETE,
                                       .key = pb_slice(request->key),
-                                      .range_end = pb_slice(request->range_end)});
+                                      .range_end = pb_slice(request->range_end),
+                                      .deleted = response != NULL ? response->deleted : 0});
 }
 
 static void visit_grant(const struct walk *w, const Etcdserverpb__LeaseGrantResponse *grant)
@@ -55,14 +57,15 @@ static void visit_txn(const struct walk *w, const Etcdserverpb__TxnRequest *txn,
         if (response != NULL && (response->succeeded != 0) != is_success) {
             continue;
         }
+        const bool has_part =
+            response != NULL && place < response->n_responses &&
+            (int)response->responses[place]->response_case == (int)op->request_case;
         if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT) {
             visit_put(w, op->request_put);
         } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
-            visit_delete(w, op->request_delete_range);
+            visit_delete(w, op->request_delete_range,
+                         has_part ? response->responses[place]->response_delete_range : NULL);
         } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_TXN) {
-            const bool has_part = response != NULL && place < response->n_responses &&
-                                  response->responses[place]->response_case ==
-                                      ETCDSERVERPB__RESPONSE_OP__RESPONSE_RESPONSE_TXN;
             visit_txn(w, op->request_txn,
                       has_part ? response->responses[place]->response_txn : NULL);
         }
@@ -78,7 +81,7 @@ static void visit_call(struct walk *w, struct mem *mem)
     w->revision = any != NULL && any->header != NULL ? any->header->revision : 0;
     switch (request != NULL ? w->call->method : METHOD_COUNT) {
     case METHOD_PUT: visit_put(w, request); break;
-    case METHOD_DELETE_RANGE: visit_delete(w, request); break;
+    case METHOD_DELETE_RANGE: visit_delete(w, request, response); break;
     case METHOD_TXN: visit_txn(w, request, response); break;
     case METHOD_LEASE_GRANT: visit_grant(w, response); break;
     case METHOD_LEASE_REVOKE:
@@ -92,19 +95,32 @@ static void visit_call(struct walk *w, struct mem *mem)
     pb_free(mem, response);
 }
 
-void own_writes_visit(const struct journal *journal,
-                      void (*visit)(void *data, const struct own_write *write), void *data)
+static void visit_calls(const struct journal *journal, bool is_own_only,
+                        void (*visit)(void *data, const struct own_write *write), void *data)
 {
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         const bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
                             call->method == METHOD_TXN || call->method == METHOD_LEASE_GRANT ||
                             call->method == METHOD_LEASE_REVOKE;
-        if (writes && !call_is_read_from_connection(call) && call->sent_order != CALL_NONE &&
-            call->end != CALL_END_UNPROCESSED && !call_is_refused(call)) {
+        if (writes && !(is_own_only && call_is_read_from_connection(call)) &&
+            call->sent_order != CALL_NONE && call->end != CALL_END_UNPROCESSED &&
+            !call_is_refused(call)) {
             visit_call(&(struct walk){visit, data, call, 0}, journal->mem);
         }
     }
+}
+
+void own_writes_visit(const struct journal *journal,
+                      void (*visit)(void *data, const struct own_write *write), void *data)
+{
+    visit_calls(journal, true, visit, data);
+}
+
+void all_writes_visit(const struct journal *journal,
+                      void (*visit)(void *data, const struct own_write *write), void *data)
+{
+    visit_calls(journal, false, visit, data);
 }
 
 bool own_write_deletes(const struct own_write *write, struct slice key)

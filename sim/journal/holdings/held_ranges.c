@@ -134,6 +134,25 @@ static int64_t read_revision(const struct app_keys *keys, struct key_span span,
     return MAX(revision, 1);
 }
 
+bool watch_was_replaced(const struct app_requests *all, const struct key_watch *lost,
+                        int64_t lost_ns, int64_t due_ns)
+{
+    bool needs_read = lost->is_compacted;
+    for (const struct key_watch *watch = lost->previous != NULL ? lost->previous->next
+                                                                : lost->range->first;
+         watch != NULL && watch->created_ns <= due_ns; watch = watch->next) {
+        if (watch == lost || key_watch_end(all, watch) <= lost_ns) {
+            continue;
+        }
+        if (!watch->is_compacted) {
+            const struct read_filter since_loss = {.since_ns = lost_ns};
+            return !needs_read || covered_revision(all->keys, lost->range->span, since_loss) > 0;
+        }
+        needs_read = true;
+    }
+    return false;
+}
+
 /* Returns when the present cluster last began without some writes, as by a restore; 0: never. */
 static int64_t last_loss_of_writes(const struct journal *journal)
 {

@@ -13,8 +13,6 @@ struct watch_inquiry {
     struct watch_times times;
 };
 
-/* Returns INT64_MAX while a member holds the watch. */
-int64_t key_watch_end(const struct app_requests *all, const struct key_watch *watch);
 /* The range must overlap the prefix. */
 struct holding_status watched_range_status(const struct watch_inquiry *q,
                                            const struct watched_range *range);
@@ -22,7 +20,5 @@ struct holding_status watched_range_status(const struct watch_inquiry *q,
  * a restore. The instance has then never held it, so no fault can have taken it. */
 bool watched_range_was_always_ahead(const struct journal *journal, const struct app_requests *all,
                                     const struct watched_range *range);
-/* True if the instance has read all keys of the span. */
-bool instance_has_listed(const struct app_keys *keys, struct key_span span);
 
 #endif

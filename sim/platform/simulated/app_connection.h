@@ -15,6 +15,7 @@ struct app_connection {
     int64_t counted_ns;      /* since when */
     bool was_slow;           /* its TLS handshake was reported for that */
     bool was_reported;       /* as still waiting at the end of the timeline */
+    bool has_reported_open;
     bool has_reported_end;
     struct watched *watched; /* see app_watch.c; NULL: it is not watched */
     struct wire *wire;       /* see app_call_faults.c; NULL: no fault can hit its calls */
@@ -39,7 +40,9 @@ void call_faults_intercept(struct native_tap *tap, struct native_connection *c,
                            enum native_passage passage, struct slice bytes);
 void call_faults_note_end(struct simulated *sim, struct native_connection *c);
 
-/* app_connection_ends.c: to be called before the calls of a connection to a member are ended. */
+/* app_connection_ends.c, for connections to members. */
+void connection_ends_note_open(struct simulated *sim, struct native_connection *c);
+/* To be called before the calls of the connection are ended. */
 void connection_ends_note_close(struct simulated *sim, struct native_connection *c);
 
 /* app_watch.c: these tell platform.watch, and do nothing without one. */

@@ -1,5 +1,5 @@
-/* Reports how the connections of applications to members end, also if the program does not notice.
- */
+/* Reports how many connections applications have to members, and how each ends, also if the program
+ * does not notice. */
 #include "app_connection.h"
 
 static void report_end(struct simulated *sim, struct native_connection *c, bool is_closing)
@@ -24,8 +24,26 @@ static void report_end(struct simulated *sim, struct native_connection *c, bool 
     }
 }
 
+static void report_count(struct simulated *sim, struct native_connection *c, int change)
+{
+    struct task *task = &app_task_of(sim, c)->task;
+    if (task->reported != NULL) {
+        task->reported(task, &(struct task_report){.kind = REPORT_CONNECTIONS, .number = change},
+                       task->data);
+    }
+}
+
+void connection_ends_note_open(struct simulated *sim, struct native_connection *c)
+{
+    app_connection_of(sim, c)->has_reported_open = true;
+    report_count(sim, c, 1);
+}
+
 void connection_ends_note_close(struct simulated *sim, struct native_connection *c)
 {
+    if (app_connection_of(sim, c)->has_reported_open) {
+        report_count(sim, c, -1);
+    }
     report_end(sim, c, true);
 }
 

@@ -135,6 +135,19 @@ static void note_published(const struct member *m, struct epoch *epoch)
                                epoch->newest.voter_count + epoch->newest.learner_count;
 }
 
+static void note_revision(const struct member *m, struct epoch *epoch)
+{
+    if (m->view->revision <= epoch->revision) {
+        return;
+    }
+    epoch->revision = m->view->revision;
+    const struct scenario *s = m->cluster->journal->s; /* `quorate plan` has none */
+    if (s != NULL && s->app_count > 0) {
+        *PUSH(m->cluster, epoch->rises) =
+            (struct revision_seen){epoch->revision, cluster_now(m->cluster)};
+    }
+}
+
 void epoch_observed(struct member *m, const struct obs_event *e)
 {
     struct cluster *cluster = m->cluster;
@@ -146,7 +159,7 @@ void epoch_observed(struct member *m, const struct obs_event *e)
         break;
     case OBS_APPLY:
     case OBS_SNAPSHOT:
-        epoch->revision = m->view->revision > epoch->revision ? m->view->revision : epoch->revision;
+        note_revision(m, epoch);
         recovery_observed(m, epoch);
         return;
     case OBS_CONFIG:

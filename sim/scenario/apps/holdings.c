@@ -206,6 +206,19 @@ struct holding_list holdings_of(const struct scenario *s, const struct app_spec 
     return list;
 }
 
+bool holdings_have_watch(const struct scenario *s, const struct app_spec *app,
+                         const struct app_commands *commands)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    const struct holding_list list = holdings_of(s, app, commands, mem_pool_mem(pool));
+    bool has_watch = false;
+    ARRAY_EACH (holding, list) {
+        has_watch |= holding->kind != HOLDING_LEASED;
+    }
+    mem_pool_free(pool);
+    return has_watch;
+}
+
 /* Returns true after an error if the application cannot hold what the option says. */
 static bool refuse_option(const struct scenario *s, const struct app_spec *app, const char *text,
                           struct buf *out)

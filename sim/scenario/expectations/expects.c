@@ -390,6 +390,8 @@ FIGURE_KEY(calls_in_faults, FIGURE_CALLS_IN_FAULTS)
 FIGURE_KEY(lost_leases, FIGURE_LOST_LEASES)
 FIGURE_KEY(canceled_watches, FIGURE_CANCELED_WATCHES)
 FIGURE_KEY(unserved, FIGURE_UNSERVED)
+FIGURE_KEY(open_connections, FIGURE_OPEN_CONNECTIONS)
+FIGURE_KEY(watch_lag, FIGURE_WATCH_LAG)
 
 static void read_latency(struct parser *p, void *into, const struct tree *t)
 {
@@ -611,6 +613,10 @@ static const struct key_rule expectation_keys[] = {
      "Number of an application's watches that a member canceled"},
     {"longest-unserved", read_unserved, "span | {span}",
      "Longest time in which an instance was not served although the cluster could serve"},
+    {"open-connections", read_open_connections, "comparison | {comparison}",
+     "Most connections to members that an instance had open at once"},
+    {"watch-lag", read_watch_lag, "span | {span}",
+     "Longest time for which an instance lacked a committed change under a watch of `holds`"},
     {"keys", read_keys, "{nothing | text}",
      "Expected values of keys; a key without a value must not exist"},
 };

@@ -3,6 +3,7 @@
 #include "figures.h"
 
 #include "base/text.h"
+#include "scenario/holdings.h"
 
 static bool find_group(const struct scenario *s, const char *name, size_t *group)
 {
@@ -167,18 +168,46 @@ static void add(struct parser *p, struct figure_expects *list, enum figure_kind 
     mem_free(p->mem, what);
 }
 
+/* For clients of `load`, `watch-lag` is another spelling of `watch-staleness`. Without a name, it
+ * applies to them and to applications. */
+static void add_for_group(struct parser *p, struct figure_expects *list, enum figure_kind kind,
+                          size_t group, const struct tree *t)
+{
+    const bool is_of_apps = group == GROUP_EACH ? p->s->app_count > scenario_tool_count(p->s)
+                                                : scenario_group_app(p->s, group) != NULL;
+    if (kind == FIGURE_WATCH_LAG &&
+        (!is_of_apps || (group == GROUP_EACH && scenario_load_holds_watch(p->s)))) {
+        const size_t count = list->count;
+        add(p, list, FIGURE_WATCH_STALENESS, group, t);
+        if (!is_of_apps || list->count == count) {
+            return;
+        }
+    }
+    add(p, list, kind, group, t);
+}
+
+bool scenario_load_holds_watch(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->load_count; i++) {
+        if (s->loads[i].hold == HOLD_WATCH) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void figure_expect_read(struct parser *p, struct figure_expects *list, enum figure_kind kind,
                         const struct tree *t)
 {
     unsigned scopes = figure_types[kind].scopes;
     size_t group;
     if (t->kind != TREE_MAP || t->count == 0 || scopes == OF_CLUSTER) {
-        add(p, list, kind, (scopes & OF_CLUSTER) != 0 ? GROUP_CLUSTER : GROUP_EACH, t);
+        add_for_group(p, list, kind, (scopes & OF_CLUSTER) != 0 ? GROUP_CLUSTER : GROUP_EACH, t);
         return;
     }
     for (size_t i = 0; i < t->count; i++) {
         if (read_group(p, t->keys[i], &group)) {
-            add(p, list, kind, group, t->items[i]);
+            add_for_group(p, list, kind, group, t->items[i]);
         }
     }
 }

@@ -88,6 +88,7 @@ static int64_t most_ns(const struct scenario *s, enum figure_kind kind, int64_t 
     case FIGURE_WITHOUT_LEADER:
     case FIGURE_WITHOUT_HOLDER:
     case FIGURE_HOLDER_GAP:
+    case FIGURE_WATCH_LAG:
     case FIGURE_UNSERVED: return span_ns;
     case FIGURE_SEVERAL_LEADERS: return s->until_given ? observed_ns(s) + s->settle_ns : UNBOUNDED;
     default: return observed_ns(s);

@@ -55,7 +55,6 @@ static const struct {
     {"expectation", " availability ", "served"},
     {"expectation", " db-size ", "database-bytes"},
     {"expectation", " lost-writes ", "lost"},
-    {"expectation", " watch-lag ", "watch-staleness"},
     {"expectation", " reads ", "linearizable-reads"},
 };
 

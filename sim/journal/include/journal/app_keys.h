@@ -46,8 +46,9 @@ enum watched_events {
 
 struct key_watch {
     struct watched_range *range;
-    const struct key_watch *next; /* of that range */
-    size_t index;                 /* in app_requests.watches */
+    const struct key_watch *next;     /* of that range */
+    const struct key_watch *previous; /* its last one when this one was requested; may be NULL */
+    size_t index;                     /* in app_requests.watches */
     size_t process;
     const void *connection;
     int64_t created_ns;
@@ -71,6 +72,25 @@ struct key_read {
     bool is_brief;   /* it has asked for no values, or for at most one key */
 };
 
+enum receipt_kind {
+    RECEIPT_PUT, /* this and the next are watch events */
+    RECEIPT_DELETION,
+    RECEIPT_READ,
+    RECEIPT_BRIEF_READ, /* see struct key_read */
+    RECEIPT_WATCH       /* a new watch, which begins after the revision */
+};
+
+/* A response that has brought the instance up to a revision for some keys. */
+struct key_receipt {
+    enum receipt_kind kind;
+    struct key_span span;
+    int64_t revision;
+    int64_t member_revision; /* in its header */
+    uint64_t member_id;
+    int64_t lease; /* of RECEIPT_PUT */
+    int64_t time_ns;
+};
+
 /* The attempts to get a lock: to create a leased key, or to own the oldest key of a range. */
 struct lock_contest {
     struct key_span span;
@@ -82,9 +102,11 @@ struct app_keys {
     ARRAY(struct leased_key *) leased; /* by time, as are the ranges */
     ARRAY(struct watched_range *) ranges;
     struct span_index range_index;
-    struct span_index reads;     /* of struct key_read */
-    ARRAY(int64_t) process_ends; /* their number is that of the running process */
-    bool has_unread_message;     /* one was too large, compressed or malformed */
+    struct span_index reads;            /* of struct key_read */
+    ARRAY(int64_t) process_ends;        /* their number is that of the running process */
+    ARRAY(struct key_receipt) receipts; /* by time */
+    bool records_receipts;
+    bool has_unread_message; /* one was too large, compressed or malformed */
 
     /* Private fields. */
     struct mem *mem;
@@ -112,6 +134,9 @@ bool app_keys_has_lost_to(const struct app_keys *keys, struct slice key);
 bool app_keys_has_queued(const struct app_keys *keys, struct slice prefix);
 /* True if the watch has waited for a lock that the instance has won since. */
 bool app_keys_has_won(const struct app_keys *keys, const struct app_watch *watch);
+
+/* Returns the watch that the request has asked for, whatever its result; NULL: none. */
+const struct key_watch *app_keys_watch_of(const struct app_keys *keys, size_t request);
 
 struct leased_key_end {
     int64_t time_ns; /* INT64_MAX: the instance still has the key */

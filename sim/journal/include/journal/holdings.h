@@ -78,6 +78,16 @@ static inline bool holding_checks_are_siblings(const struct holding_check *a,
            slice_eq(a->holding.prefix, b->holding.prefix);
 }
 
+/* held_ranges.c */
+/* Returns INT64_MAX while a member holds the watch. */
+int64_t key_watch_end(const struct app_requests *all, const struct key_watch *watch);
+/* True if the instance has read all keys of the span. */
+bool instance_has_listed(const struct app_keys *keys, struct key_span span);
+/* For a watch that a member has canceled or refused at `lost_ns`: true if the instance had another
+ * one of that range by `due_ns`. After a compaction it must also have read the range. */
+bool watch_was_replaced(const struct app_requests *all, const struct key_watch *lost,
+                        int64_t lost_ns, int64_t due_ns);
+
 /* held_watches.c */
 struct watch_times {
     int64_t since_ns;  /* a watch that the program has closed counts as one of several since then */

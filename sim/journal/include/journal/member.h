@@ -150,6 +150,11 @@ enum epoch_origin {
     EPOCH_REWOUND
 };
 
+struct revision_seen {
+    revision_t revision;
+    int64_t time_ns;
+};
+
 /* A cluster epoch: the first one, or one that members began without the consent of a quorum. Each
  * is a cluster of its own, within which the safety rules apply. */
 struct epoch {
@@ -176,6 +181,7 @@ struct epoch {
     revision_t least;    /* forced: its member had this one on its disk; 0: not known */
     uint32_t saved_by;   /* restored: index of the call that has saved its backup, plus 1; or 0 */
     revision_t revision; /* the highest that a member has reported */
+    ARRAY(struct revision_seen) rises; /* of `revision`; only in a run with applications */
     /* The backup from which a runbook has restored it (journal/backups.h); NULL: none. */
     const struct database_content *backup;
     bool led;           /* true once it has had a leader */

@@ -21,6 +21,7 @@ struct own_write {
     struct slice value;
     int64_t lease;
     bool keeps_lease;    /* of OWN_PUT: the key keeps the one that it has */
+    int64_t deleted;     /* of OWN_DELETE: how many keys its response reports */
     int64_t ttl_s;       /* of OWN_GRANT, which is visited only with its response */
     revision_t revision; /* 0: it was not acknowledged, but may have taken effect */
 };
@@ -28,6 +29,9 @@ struct own_write {
 /* Visits them in the order in which they were queued, but none that etcd has refused. Of a
  * transaction without a response, it visits both branches. */
 void own_writes_visit(const struct journal *journal,
+                      void (*visit)(void *data, const struct own_write *write), void *data);
+/* Likewise for the calls of all clients. */
+void all_writes_visit(const struct journal *journal,
                       void (*visit)(void *data, const struct own_write *write), void *data);
 bool own_write_deletes(const struct own_write *write, struct slice key);
 /* True for a write of `probe` or `load`. */

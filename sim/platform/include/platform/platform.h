@@ -91,6 +91,7 @@ struct task_report {
         REPORT_UNREACHED, /* it has waited for a connection to that member, as `dial` says */
         REPORT_BACKOFF,   /* `number` is an enum task_backoff */
         REPORT_QUESTION,
+        REPORT_CONNECTIONS,    /* the number of its open ones to members has changed by `number` */
         REPORT_CONNECTION_END, /* to the member whose address is `text`, as `end` says */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */

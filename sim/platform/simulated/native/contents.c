@@ -108,6 +108,16 @@ void contents_note_backlog(struct connection *connection)
     }
 }
 
+void contents_open(struct connection *connection)
+{
+    struct native_tap *tap = tap_of(connection);
+    if (tap != NULL && tap->opened != NULL && connection->id != 0) {
+        struct turn *turn = turn_enter(NULL);
+        tap->opened(tap, &connection->tapped);
+        turn_leave(turn);
+    }
+}
+
 void contents_end(struct connection *connection)
 {
     struct native_tap *tap = tap_of(connection);

@@ -64,7 +64,8 @@ void contents_receive(struct connection *connection, struct slice bytes);
 void contents_release(struct connection *connection, int64_t due_ns);
 /* Tells the tap of `unread_ns`. */
 void contents_note_backlog(struct connection *connection);
-/* Tells the tap that the connection has ended. */
+/* These tell the tap that the other side has accepted the connection, and that it has ended. */
+void contents_open(struct connection *connection);
 void contents_end(struct connection *connection);
 void contents_free(struct connection *connection);
 /* Receives STUB_SECRET. */

@@ -8,6 +8,7 @@
 #include "cluster/tls.h"
 #include "journal/app_keys.h"
 #include "journal/exit_output.h"
+#include "scenario/holdings.h"
 #include "scenario/service_addresses.h"
 #include "timeline/instances.h"
 
@@ -30,7 +31,11 @@ void app_process_init(struct app_process *process, struct timeline *t, size_t in
     map_init(&process->open_calls, t->mem);
     *process->view = (struct instance_view){.name = name, .ended_ns = NEVER_NS};
     process->is_undecoded = getenv("QUORATE_NO_APP_METRICS") != NULL;
-    process->view->requests.keys = index < t->s->instance_count ? app_keys_new(t->mem) : NULL;
+    if (index < t->s->instance_count) {
+        process->view->requests.keys = app_keys_new(t->mem);
+        process->view->requests.keys->records_receipts = holdings_have_watch(
+            t->s, &t->s->apps[t->s->instances[index].app], &t->journal->options.apps);
+    }
     app_decoder_init(&process->decoder, t->journal, process->view);
     process->decoder.records_keys = index < t->s->instance_count;
 }
@@ -247,6 +252,12 @@ static void on_reported(struct task *task, const struct task_report *report, voi
             &process->decoder,
             &(struct app_connection_end){report->text, end->connection, end->broken_ns,
                                          end->is_impaired, end->may_be_grpc});
+        return;
+    }
+    if (report->kind == REPORT_CONNECTIONS) {
+        if (is_decoded(process)) {
+            app_decoder_count_connection(&process->decoder, report->number);
+        }
         return;
     }
     if (report->kind == REPORT_QUESTION) {

@@ -60,7 +60,9 @@ enum figure_scope {
     X(CALLS_IN_FAULTS, "calls-in-faults", UNIT_COUNT, OF_CALLS, 1)                   \
     X(LOST_LEASES, "lost-leases", UNIT_COUNT, OF_CALLS, 1)                           \
     X(CANCELED_WATCHES, "canceled-watches", UNIT_COUNT, OF_CALLS, 1)                 \
-    X(UNSERVED, "longest-unserved", UNIT_DURATION, OF_CALLS, 1)
+    X(UNSERVED, "longest-unserved", UNIT_DURATION, OF_CALLS, 1)                      \
+    X(OPEN_CONNECTIONS, "open-connections", UNIT_COUNT, OF_CALLS, 1)                 \
+    X(WATCH_LAG, "watch-lag", UNIT_DURATION, OF_CALLS, 1)
 
 enum figure_kind {
 #define X(NAME, name, unit, scopes, worse) FIGURE_##NAME,

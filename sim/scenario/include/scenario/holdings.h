@@ -59,6 +59,11 @@ const struct app_spec *holdings_owner(const struct scenario *s, struct slice nam
 /* Returns what the scenario and the options together declare for an application. */
 struct holding_list holdings_of(const struct scenario *s, const struct app_spec *app,
                                 const struct app_commands *commands, struct mem *mem);
+/* True if that has a `watch` or a `mirror`. */
+bool holdings_have_watch(const struct scenario *s, const struct app_spec *app,
+                         const struct app_commands *commands);
+/* True if a group of `load` has `hold: watch`. */
+bool scenario_load_holds_watch(const struct scenario *s);
 /* Appends an error for each --holds that does not fit the scenario's applications, and returns
  * their number. If there is one, sets `first` to its position. */
 size_t holdings_check_options(const struct app_commands *commands, const struct scenario *s,

@@ -28,6 +28,8 @@ void periods_note(struct periods *p, struct mem *mem, int64_t time_ns, bool hold
 void periods_add(struct periods *p, struct mem *mem, int64_t from_ns, int64_t to_ns);
 /* Sorts the periods, and joins those that overlap. */
 void periods_order(struct periods *p, struct mem *mem);
+/* Returns the times that both have. */
+struct periods periods_common(const struct periods *a, const struct periods *b, struct mem *mem);
 
 /* Returns the index of the first period that has not ended before this time. */
 size_t periods_first_until(const struct periods *p, int64_t time_ns);

@@ -24,5 +24,7 @@ bool canary_marks_of(const struct journal *journal, size_t instance, int64_t slo
  * its figures do not cover; NULL: none. */
 const struct instance_view *app_unseen_instance(const struct journal *journal, size_t group,
                                                 bool has_figure);
+/* True if the group is an application whose `holds` or --holds has a `watch` or `mirror`. */
+bool app_declares_watch(const struct journal *journal, size_t group);
 
 #endif

@@ -71,6 +71,11 @@
  *              The longest outage of one instance's requests and attempts to connect, as for
  *              writes, within a time in which some leader had a quorum. A request that is
  *              refused for its credentials is not served. app_unserved.c explains the upper bound.
+ * open-connections
+ *              The most connections to members that one instance had at once. A connection counts
+ *              from when it is established until the program closes it or exits.
+ * watch-lag    The longest time for which one instance lacked a committed change under a prefix
+ *              that `holds` declares as a watch or mirror; see app_watch_lag.c.
  *
  * A figure without data, such as the latency of a group that sent nothing, is missing, not 0. */
 #ifndef FIGURES_FIGURES_H
@@ -105,7 +110,9 @@ enum unseen {
     UNSEEN_TERM = 1 << 10,    /* who has led a term that began and ended between two polls */
     UNSEEN_POLL = 1 << 11,    /* when a role changed between two polls */
     UNSEEN_TIMEOUT = 1 << 12, /* how long a request that has timed out would have taken */
-    UNSEEN_CANARY = 1 << 13   /* what happened between two tries, or before the first success */
+    UNSEEN_CANARY = 1 << 13,  /* what happened between two tries, or before the first success */
+    UNSEEN_CHANGE = 1 << 14,  /* how a watch would have followed one; the interval has none */
+    UNSEEN_WRITES = 1 << 15   /* of a client whose calls are not recorded */
 };
 
 struct bounds {
@@ -130,10 +137,18 @@ enum limit_result {
     LIMIT_UNDECIDED
 };
 
+/* What one instance adds to a figure of its application, which is that of the worst instance. */
+struct instance_figure {
+    struct figure figure;
+    size_t instance; /* index in journal.instances */
+    const char *name;
+};
+
 /* Those of the cluster come first, then those of each group. */
 struct figures {
     struct mem *mem;
     ARRAY(struct figure) list;
+    ARRAY(struct instance_figure) of_instances; /* by group */
 };
 
 /* figures.c */
@@ -217,7 +232,8 @@ void figure_write_summary(const struct figure *figure, struct buf *out);
 /* Appends the name of a figure for programs, with its unit: "latency_p99_ns", "served_ppm". */
 void figure_write_key(enum figure_kind kind, struct buf *out);
 /* Writes one object: the figures of the cluster, and "groups" with an object for each group. Beside
- * the values of each, "bounds" has their "lower" and "upper" bounds; null: there is none. */
+ * the values of each, "bounds" has their "lower" and "upper" bounds; null: there is none. The
+ * "instances" of an application have the same form. */
 void figures_json(const struct scenario *s, const struct figures *figures, struct json *j);
 
 #endif

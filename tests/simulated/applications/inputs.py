@@ -80,7 +80,8 @@ class Rows(Case):
         self.make_image(f"root {ODD}")
         stored = self.repeat(ONE + "apps: {w: {exit: 3}}\n", [], [
             "--app", f"w=echo '{ODD}'", "--image", f"w=root {ODD}", "--host-file", f"{self.dir}/{ODD}/known",
-            "--holds", f",watch={ODD}", "--canary", f"echo '{ODD}'", "--wait", "5s", "--", "etcdctl", "put", ODD, ""], code=7)
+            "--holds", f",watch={ODD}", "--restartable", "false",
+            "--canary", f"echo '{ODD}'", "--wait", "5s", "--", "etcdctl", "put", ODD, ""], code=7)
         self.assertEqual(stored["canary_list"], [f"echo '{ODD}'"])
         self.assertEqual(stored["holds_list"], [f"watch={ODD}"])
         self.assertEqual((stored["apps"], stored["host_file_list"], stored["command"]),

@@ -142,7 +142,7 @@ bool column_applies(const struct call_table *table, const struct call_row *row,
         (call_fault_hits_response(call_columns[column].fault) ? row->nth_response
                                                               : row->nth_request) > 0;
     switch (column) {
-    case COLUMN_CRASH: return has_call && row->app->is_restartable;
+    case COLUMN_CRASH: return has_call && app_may_be_killed(row->app, &table->campaign->apps);
     case COLUMN_OUTLIVES: return has_call && row_changes_keys(row);
     case COLUMN_LAST_RENEWAL: return has_call && row->method == METHOD_LEASE_KEEP_ALIVE;
     case COLUMN_NO_LEADER: return has_call && __builtin_popcountll(first_voters(table->s)) > 1;

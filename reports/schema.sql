@@ -106,11 +106,11 @@ CREATE TABLE IF NOT EXISTS config ( -- each configuration that became active on 
 CREATE TABLE IF NOT EXISTS availability ( -- what had to be possible, and what was
     run          INTEGER NOT NULL, -- run.run
     service      TEXT NOT NULL,    -- writes, linearizable-reads, serializable-reads, member-changes; or instance.name
-    source       TEXT NOT NULL,    -- predicted (by the oracle) or observed (by the probes); of an instance: calls, lost leases, canceled watches, or a KIND PREFIX of `holds`
+    source       TEXT NOT NULL,    -- predicted (by the oracle) or observed (by the probes); of an instance: canary, calls, lost leases, canceled watches, or a KIND PREFIX of `holds`
     from_ns      INTEGER NOT NULL, -- included
     to_ns        INTEGER NOT NULL, -- not included
     state        TEXT NOT NULL,    -- predicted: must, cannot, may; others: served, failed
-    reason       TEXT NOT NULL     -- quorum arithmetic in words, 'some failed', or 'held', 'skipped', 'lost'; '' where there is none
+    reason       TEXT NOT NULL     -- quorum arithmetic in words, a canary's failure, 'some failed', or 'held', 'skipped', 'lost'; '' where there is none
 );
 
 CREATE TABLE IF NOT EXISTS electing ( -- times in which a quorum was connected, but had no leader that could commit; availability has them as cannot

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "figures/app_calls.h"
 #include "impl.h"
+#include "journal/canary.h"
 #include "journal/held_spans.h"
 
 #define GOALS_SHOWN 5
@@ -212,6 +213,21 @@ static void save_marks(const struct journal *journal, size_t instance, const cha
     }
 }
 
+static void save_canary(const struct journal *journal, size_t instance, struct resultdb *store,
+                        int64_t number)
+{
+    const struct canary_spans spans = canary_spans_of(journal, instance);
+    ARRAY_EACH (span, spans) {
+        RESULTDB_ROW(store, RESULTDB_AVAILABILITY, resultdb_int(number),
+                     resultdb_text(journal->instances[instance].name), resultdb_text("canary"),
+                     resultdb_int(journal_time(journal, span->from_ns)),
+                     resultdb_int(journal_time(journal, span->to_ns)),
+                     resultdb_text(span->failure == NULL ? "served" : "failed"),
+                     resultdb_text(span->failure != NULL ? span->failure : ""));
+    }
+    mem_free(journal->mem, spans.items);
+}
+
 static void save_holdings(const struct journal *journal, size_t instance, struct resultdb *store,
                           int64_t number)
 {
@@ -235,6 +251,7 @@ static void save_holdings(const struct journal *journal, size_t instance, struct
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number)
 {
     for (size_t i = 0; i < journal->instance_count; i++) {
+        save_canary(journal, i, store, number);
         save_holdings(journal, i, store, number);
         save_marks(journal, i, "calls", MARK_SERVED | MARK_UNSERVED, store, number);
         save_marks(journal, i, "lost leases", MARK_LOST_LEASE, store, number);

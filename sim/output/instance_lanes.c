@@ -1,8 +1,9 @@
-/* The lines of an instance in the diagram of a run: its role, what it holds, and its calls. */
+/* The lines of an instance in the diagram of a run: its role, canary, holdings and calls. */
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "figures/app_calls.h"
+#include "journal/canary.h"
 #include "journal/held_spans.h"
 #include "lanes.h"
 
@@ -34,6 +35,25 @@ static void add_role(struct lanes *lanes, size_t instance)
         }
         lane[i] = fault != '\0' ? fault : lane[i];
     }
+}
+
+static void add_canary(struct lanes *lanes, size_t instance)
+{
+    const struct journal *journal = lanes->journal;
+    const struct canary_spans spans = canary_spans_of(journal, instance);
+    const int64_t end_ns = lanes->count > lanes->timed ? INT64_MAX : journal->end_ns;
+    char *lane = spans.count > 0 ? lanes_add(lanes, LANE_CANARY, "  canary") : NULL;
+    for (size_t i = 0; lane != NULL && i < lanes->count; i++) {
+        lane[i] = ' ';
+        ARRAY_EACH (span, spans) {
+            const char letter = span->failure == NULL ? '=' : 'x';
+            if (span->to_ns > lanes_time(lanes, i) &&
+                span->from_ns < MIN(lanes_time(lanes, i + 1), end_ns)) {
+                lane[i] = lane[i] == ' ' || lane[i] == letter ? letter : '~';
+            }
+        }
+    }
+    mem_free(journal->mem, spans.items);
 }
 
 static char held_letter(const struct held_line *line, int64_t from_ns, int64_t to_ns)
@@ -101,6 +121,7 @@ void lanes_add_calls(struct lanes *lanes, size_t instance, const char *name)
 void lanes_add_instance(struct lanes *lanes, size_t instance)
 {
     add_role(lanes, instance);
+    add_canary(lanes, instance);
     add_holdings(lanes, instance);
     lanes_add_calls(lanes, instance, "  calls");
 }

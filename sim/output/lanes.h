@@ -10,6 +10,7 @@
 enum lane_kind {
     LANE_MEMBER,
     LANE_INSTANCE,
+    LANE_CANARY,
     LANE_HELD,
     LANE_CALLS,
     LANE_PREDICTED,

@@ -35,6 +35,9 @@ static const struct {
               {LANE_INSTANCE, 'p', "paused"},
               {LANE_INSTANCE, 'x', "down"},
               {LANE_INSTANCE, '-', "never started"},
+              {LANE_CANARY, '=', "succeeds"},
+              {LANE_CANARY, '~', "some tries failed"},
+              {LANE_CANARY, 'x', "fails"},
               {LANE_HELD, '=', "held"},
               {LANE_HELD, '~', "part of the time"},
               {LANE_HELD, '.', "not held"},
@@ -60,7 +63,8 @@ static const struct failure *late_failure(const struct journal *journal)
 {
     const struct failure *f = journal_worst_failure(journal);
     const bool is_late =
-        f != NULL && (f->verdict == VERDICT_STALLED || f->row == rule_at(RULE_APPLICATION_HOLDS));
+        f != NULL && (f->verdict == VERDICT_STALLED || f->row == rule_at(RULE_APPLICATION_HOLDS) ||
+                      f->row == rule_at(RULE_APPLICATION_CANARY));
     return is_late && journal->end_ns > journal->zero_ns ? f : NULL;
 }
 
@@ -328,12 +332,11 @@ static bool is_letter_used(const struct lanes *lanes, enum lane_kind kind, char 
 /* Explains the letters that the lines of this kind have. */
 static void print_legend(struct printing *t, const struct lanes *lanes, enum lane_kind kind)
 {
-    static const char *const titles[LANE_KINDS] = {[LANE_MEMBER] = "members: ",
-                                                   [LANE_INSTANCE] = "instances: ",
-                                                   [LANE_HELD] = "what they hold: ",
-                                                   [LANE_CALLS] = "their calls: ",
-                                                   [LANE_PREDICTED] = "predicted writes: ",
-                                                   [LANE_OBSERVED] = "observed writes: "};
+    static const char *const titles[LANE_KINDS] = {
+        [LANE_MEMBER] = "members: ",          [LANE_INSTANCE] = "instances: ",
+        [LANE_CANARY] = "their canary: ",     [LANE_HELD] = "what they hold: ",
+        [LANE_CALLS] = "their calls: ",       [LANE_PREDICTED] = "predicted writes: ",
+        [LANE_OBSERVED] = "observed writes: "};
     const char *title = titles[kind];
     if (kind == LANE_OBSERVED && has_load(t->journal)) {
         title = "observed writes, without `load`: ";

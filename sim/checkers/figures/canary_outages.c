@@ -7,7 +7,6 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/sort.h"
-#include "figures/app_calls.h"
 #include "impl.h"
 #include "journal/canary.h"
 
@@ -179,36 +178,4 @@ void canary_explain(const struct measuring *m, const struct figure *figure,
                    m->journal->instances[s.last_failed.instance].name,
                    failure != NULL ? failure : "a late response");
     }
-}
-
-bool canary_marks_of(const struct journal *journal, size_t instance, int64_t slot_ns,
-                     uint8_t *marks, size_t count)
-{
-    const struct canary_record *record = journal->instances[instance].canary;
-    memset(marks, 0, count);
-    if (record == NULL) {
-        return false;
-    }
-    const struct canary_try *before = NULL;
-    ARRAY_EACH (try, record->tries) {
-        if (try->from_ns >= journal->end_ns) {
-            break;
-        }
-        /* The time between two tries with the same result has that result. */
-        const bool has_served = canary_try_has_succeeded(try);
-        const bool continues = before != NULL && before->to_ns == try->idle_ns &&
-                               canary_try_has_succeeded(before) == has_served;
-        const int64_t sent = journal_time(journal, try->from_ns) / slot_ns;
-        const int64_t first = continues ? journal_time(journal, try->idle_ns) / slot_ns : sent;
-        const int64_t last = journal_time(journal, MIN(try->to_ns, journal->end_ns)) / slot_ns;
-        for (int64_t i = first; i <= last && i < (int64_t)count; i++) {
-            if (try->failure != NULL || (i > sent && i < last)) {
-                marks[i] |= MARK_UNSERVED;
-            } else if (has_served) {
-                marks[i] |= MARK_SERVED;
-            }
-        }
-        before = try;
-    }
-    return true;
 }

@@ -515,8 +515,9 @@ static void find_window(struct report *r)
     }
     for (size_t i = 0; i < r->violations.count; i++) {
         int64_t at = r->violations.items[i].to_ns;
-        if (at > r->to_ns &&
-            slice_starts_with(slice_str(r->violations.items[i].checker), "application/holds/")) {
+        const struct slice name = slice_str(r->violations.items[i].checker);
+        if (at > r->to_ns && (slice_starts_with(name, "application/holds/") ||
+                              slice_starts_with(name, "application/canary/"))) {
             at += at / 8; /* to show that the loss lasts */
         }
         r->from_ns = at < 0 && first < 0 ? first : r->from_ns;

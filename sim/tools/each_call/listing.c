@@ -7,6 +7,7 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "impl.h"
+#include "journal/canary.h"
 #include "scenario/holdings.h"
 
 #define ROWS_MAX      5000         /* of one run, and of one priority */
@@ -331,6 +332,10 @@ static void plan_outage(struct listing *l, int64_t started_ns)
     int64_t led_ns = INT64_MAX;
     bool has_long_lease = false;
     for (size_t i = 0; i < table->s->instance_count; i++) {
+        const struct canary_record *canary = l->journal->instances[i].canary;
+        if (canary != NULL && canary->first_success_ns < l->journal->end_ns) {
+            started_ns = MAX(started_ns, canary->first_success_ns);
+        }
         table->ttl_ns = MAX(table->ttl_ns, longest_ttl_of(l, i));
         has_long_lease |= requests_of(l, i)->longest_ttl_s > TTL_MAX_NS / SEC_NS;
         led_ns = l->changes[i].count > 0 ? MIN(led_ns, l->changes[i].items[0]) : led_ns;

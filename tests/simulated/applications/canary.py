@@ -97,6 +97,11 @@ class Limits(Case):
         self.assertGreater(tries(""), 12)
         self.check(self.file(CUT, keys="sparse-canary: true", until="30s", more=LIMIT), "drowsy", COMMAND, code=UNMET)
 
+    def test_the_outage_of_a_table_waits_for_the_first_success(self):
+        options = "--app", "w=etcdctl put a 1; sleep 9999", "--canary", "[ $(date +%M%S) -ge 30 ]"
+        self.quorate("campaign", self.file(until="1s"), "--each-call", "--list", *options)
+        self.quorate("run", "quorate-calls/t.cases.yaml", "--case", "outage", *options)
+
     def test_a_table_finds_a_start_that_fails_and_its_case_replays(self):
         self.write("w.sh", "etcdctl put a 1 || [ $1 = correct ] || exec sleep 9999; until etcdctl put a 1; do :; done; sleep 9999")
         options = "--app", "w=sh w.sh hasty", "--canary", "etcdctl get a | grep -q a"
@@ -105,6 +110,17 @@ class Limits(Case):
         self.assertEqual(case["case"], "start-Put-a-lose-request")
         self.assertIn("sparse-canary: true", self.read("quorate-calls/t.cases.yaml"))
         self.assertIn(case["trace_hash"], self.execute(["sh", "-c", case["replay"] + " --verbose --blame=off"], UNMET))
+
+
+class Charts(Case):
+    def test_the_lane_shows_the_outage_and_a_response_stays_text(self):
+        said = self.quorate("run", self.file(CUT), *self.options("sulky"), "--db", "r.db", "--blame=off", code=UNMET)
+        self.assertRegex(said, r"\n  w\.1 +r+\n    canary +=+~?x+ *\n")
+        self.quorate("report", "--db", "r.db", "-o", "report")
+        pages = "".join(page.read_text() for page in (self.dir / "report").glob("**/*.html"))
+        self.assertRegex(pages, r"<text[^>]*>canary</text>")
+        self.assertRegex(pages, r"<text[^>]*>HTTP status 503: no &lt;stock")
+        self.assertNotIn("<stock>", pages)
 
 
 class Options(Case):

@@ -17,13 +17,20 @@ HABIT = sys.argv[-1]
 HOST, PORT = os.environ["ETCDCTL_ENDPOINTS"].split(",")[0].removeprefix("http://").split(":")
 
 
+def read_head(connection):
+    head = b""
+    while b"\r\n\r\n" not in head and (part := connection.recv(4096)):
+        head += part
+    return head
+
+
 def call(method, body):
     try:
         with socket.socket() as member:
             member.settimeout(1)
             member.connect((HOST, int(PORT)))
             member.sendall(f"POST /v3/kv/{method} HTTP/1.1\r\nHost: etcd\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
-            return member.recv(4096).startswith(b"HTTP/1.1 200")
+            return read_head(member).startswith(b"HTTP/1.1 200")
     except OSError:
         return False
 
@@ -38,7 +45,7 @@ def serve(status, seconds):
             return
         with user:
             try:
-                is_known = user.recv(4096).startswith(b"GET /items?a=b ")
+                is_known = read_head(user).startswith(b"GET /items?a=b ")
                 user.sendall(f"HTTP/1.1 {status if is_known else 404} X\r\n\r\nno <stock>\n\x1b[31mtoday\n".encode())
             except OSError:
                 pass

@@ -43,9 +43,20 @@ static inline const struct canary *app_canary(const struct journal *journal,
     return record != NULL ? &record->canary : NULL;
 }
 
-static inline bool canary_try_has_succeeded(const struct canary_try *try)
-{
-    return try->to_ns != INT64_MAX && try->failure == NULL;
-}
+/* A series of tries with the same result. It lasts until the next try, unless that is not due. */
+struct canary_span {
+    int64_t from_ns;
+    int64_t to_ns;
+    const char *failure; /* of its first try; NULL: they have succeeded */
+};
+
+struct canary_spans {
+    struct canary_span *items;
+    size_t count;
+    size_t cap;
+};
+
+/* Returns none if the instance has no canary. The caller frees the items. */
+struct canary_spans canary_spans_of(const struct journal *journal, size_t instance);
 
 #endif

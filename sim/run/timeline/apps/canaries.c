@@ -93,11 +93,12 @@ static int64_t timeline_pause_ns(const struct journal *journal, const struct pro
     const int64_t limit_ns = present_limit_ns(journal, app);
     int64_t pause_ns = is_sparse ? NO_TRY_NS : usual_ns;
     if (limit_ns != INT64_MAX) {
-        pause_ns = MIN(p->is_failing ? usual_ns : pause_ns, limit_ns / 2);
+        pause_ns =
+            MIN(p->is_failing && p->record->successes > 0 ? usual_ns : pause_ns, limit_ns / 2);
     }
     if (p->record->successes == 0) {
         const int64_t age_ns = journal_now(journal) - p->watched_ns;
-        pause_ns = MIN(pause_ns, is_sparse ? MAX(age_ns / 3, TICK_NS) : age_ns / 8);
+        pause_ns = MIN(pause_ns, is_sparse ? MAX(age_ns / 3, SEC_NS) : age_ns / 8);
     }
     return pause_ns;
 }
@@ -107,7 +108,7 @@ static int64_t check_limit_ns(const struct timeline *t)
     return MAX(RECOVERY_FURTHER_NS, t->s->settle_ns);
 }
 
-/* The pauses grow with the wait, and the last try begins at its end. */
+/* The pauses double, and the last try begins at its end. */
 static int64_t check_pause_ns(const struct canaries *all, const struct prober *p)
 {
     const int64_t waited_ns = p->idle_ns - all->check_ns;
@@ -116,7 +117,7 @@ static int64_t check_pause_ns(const struct canaries *all, const struct prober *p
         record->tries.items[record->tries.count - 1].from_ns < all->check_ns) {
         return 0;
     }
-    return MIN(MAX(waited_ns / 2, SEC_NS), check_limit_ns(all->t) - waited_ns);
+    return MIN(MAX(waited_ns, SEC_NS), check_limit_ns(all->t) - waited_ns);
 }
 
 /* The check after the faults --------------------------------------------------------------------*/

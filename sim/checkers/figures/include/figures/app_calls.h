@@ -16,9 +16,6 @@ enum app_mark {
  * Returns false if the calls of the instance are not known. */
 bool app_marks_of(const struct journal *journal, size_t instance, int64_t slot_ns, uint8_t *marks,
                   size_t count);
-/* The same for the tries of its canary. Returns false if it has none. */
-bool canary_marks_of(const struct journal *journal, size_t instance, int64_t slot_ns,
-                     uint8_t *marks, size_t count);
 
 /* Returns the first instance of an application, or GROUP_COMMAND, that may have made calls which
  * its figures do not cover; NULL: none. */

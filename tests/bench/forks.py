@@ -13,6 +13,7 @@ import tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SEEDS = 16
+SYSTEM_PYTHON = "/usr/bin/python3"
 CAMPAIGN = """version: 2
 scenario: slow-start
 members: 3
@@ -68,8 +69,16 @@ def sweep(work, _build, _etcd):
     return ["sweep", "s.yaml", "--member", "n1", "--step", "defrag", "-o", "sweep.yaml"]
 
 
+def table(_work, _build, _etcd):
+    if subprocess.run([SYSTEM_PYTHON, "-c", "import etcd3"], capture_output=True).returncode != 0:
+        return None
+    return ["campaign", "service", "--each-call", "--max-calls", "4", "--db", "runs.db",
+            "--app", f"service={SYSTEM_PYTHON} {os.path.join(HERE, 'registry.py')}"]
+
+
 # The name, what prepares the command, and the gain that is aimed at.
-WORKLOADS = [("kube-apiserver", kubernetes, 3.0), ("Java", java, 2.4), ("sweep", sweep, 2.0)]
+WORKLOADS = [("kube-apiserver", kubernetes, 3.0), ("Java", java, 2.4), ("sweep", sweep, 2.0),
+             ("Python's table", table, 1.5)]
 
 
 def measure(command, work, no_fork):
@@ -83,7 +92,7 @@ def measure(command, work, no_fork):
     results = [done.returncode, summary.get("scenarios")]
     if (work / "runs.db").exists():
         with contextlib.closing(sqlite3.connect(work / "runs.db")) as db:
-            results += db.execute("SELECT seed, trace_hash FROM run ORDER BY seed").fetchall()
+            results += db.execute("SELECT id, trace_hash FROM run ORDER BY id").fetchall()
         (work / "runs.db").unlink()
     return seconds, results
 
@@ -99,7 +108,7 @@ def forks(build, etcd):
                 print(f"  {name:15} not measured: it is not installed")
                 continue
             command = command_line(build, etcd, *words)
-            (slow, expected), (fast, results) = measure(command, work, "1"), measure(command, work, "0")
+            (slow, expected), (fast, results) = measure(command, work, "1"), measure(command, work, "")
         print(f"  {name:15} {slow:14.1f} {fast:7.1f} {slow / fast:7.2f} {aim:6.1f} {results[0]:10}", flush=True)
         if results != expected:
             sys.exit(f"forks have changed the results:\n{expected}\n{results}")

@@ -192,6 +192,7 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     }
     struct call_tables *tables = NULL;
     running->each_call.only_lists = running->lists;
+    running->each_call.meter = running->meter;
     if (running->each_call.is_given &&
         (err = each_call_begin(c, &running->each_call, mem, &tables, &why)) != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -200,6 +201,7 @@ static int go(struct campaign_command *running, struct campaign *c, int count, c
     if (running->lists) {
         return list_runs(running, c, &out);
     }
+    running->meter->begin(running->meter, NULL);
     err = campaign_go(c, &why);
     running->meter->end(running->meter);
     if (err != 0 && !campaign_ran(c)) {

@@ -1,6 +1,7 @@
 /* Makes the table of each scenario, and connects the tables with the campaign of their cases. */
 #include "base/macros.h"
 #include "base/text.h"
+#include "campaign/progress_meter.h"
 #include "campaign/stored_table.h"
 #include "impl.h"
 #include "messages/user_files.h"
@@ -167,7 +168,7 @@ static void take_calls(struct call_table *table, enum plain_case plain, const st
 
 /* Adds the case, and runs it. */
 static int list_calls(struct call_table *table, enum plain_case plain, const char *name,
-                      struct buf *why)
+                      struct progress_meter *meter, struct buf *why)
 {
     struct buf text = {.mem = table->mem};
     struct scenario *s = NULL;
@@ -183,9 +184,12 @@ static int list_calls(struct call_table *table, enum plain_case plain, const cha
     options.apps = table->campaign->apps;
     options.events_limit = table->campaign->events_limit;
     options.record = true;
+    options.progress = meter->begin_run(
+        meter, text_printf(table->mem, "listing the calls of %s, case %s: ", table->title, name));
     struct run *run = run_new(s, &options);
     struct buf lines = {.mem = table->mem};
     const bool is_whole = run_go_until_signal(run, &lines);
+    meter->end(meter);
     const bool lacked_leader =
         is_whole && !table->outage_hits_all && outage_has_missed(run_journal(run));
     if (!is_whole) {
@@ -202,7 +206,7 @@ static int list_calls(struct call_table *table, enum plain_case plain, const cha
         text_list_add(&table->notes,
                       "No instance leads when the outage begins, so it cuts off all of them.",
                       table->mem);
-        return list_calls(table, plain, name, why);
+        return list_calls(table, plain, name, meter, why);
     }
     return is_whole ? 0 : ERR_CANCELED;
 }
@@ -296,9 +300,9 @@ static int make_table(struct call_table *table, const struct each_call_options *
     int err = outfile_make_directory(directory_of(options), why);
     err = err != 0 ? err : outfile_check(table->path, OUTFILE_CASES, why);
     err = err != 0 ? err : outfile_check(page_path(table), OUTFILE_TABLE_PAGE, why);
-    err = err != 0 ? err : list_calls(table, PLAIN_NO_FAULTS, "no-faults", why);
+    err = err != 0 ? err : list_calls(table, PLAIN_NO_FAULTS, "no-faults", options->meter, why);
     if (err == 0 && table->listed.count > 0) {
-        err = list_calls(table, PLAIN_OUTAGE, "outage", why);
+        err = list_calls(table, PLAIN_OUTAGE, "outage", options->meter, why);
     }
     if (err != 0) {
         return err;

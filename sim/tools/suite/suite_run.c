@@ -65,6 +65,7 @@ static bool run_campaign(struct suite *suite, struct suite_test *test, struct tu
     campaign_schedule(c, turn->left_ns > 0 ? MIN(own_ns, share_ns) : own_ns,
                       MIN(own_ns, turn->left_ns), turn->begins_night);
     struct call_tables *tables = NULL;
+    command->each_call.meter = command->meter;
     int err = command->each_call.is_given
                   ? each_call_begin(c, &command->each_call, mem_pool_mem(test->pool), &tables, &why)
                   : 0;

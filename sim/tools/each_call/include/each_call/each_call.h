@@ -20,7 +20,8 @@ struct each_call_options {
     uint64_t calls_max;
     /* Selectors, separated by commas: a row needs all words of one. NULL: all rows. */
     const char *rows;
-    const char *dir; /* for the cases and the pages; NULL: EACH_CALL_DIR */
+    const char *dir;              /* for the cases and the pages; NULL: EACH_CALL_DIR */
+    struct progress_meter *meter; /* for the runs that list the calls */
 };
 
 struct call_tables;

@@ -291,8 +291,8 @@ static enum engine_end run_events(struct run *run, int64_t until_ns, uint64_t mo
         most -= run->engine->event - before;
         progress->show(progress, journal_time(run->journal, journal_now(run->journal)), total_ns);
     }
-    uint64_t batch =
-        journal_can(run->journal, RUNS_PROGRAM) ? PROGRESS_EVENTS / 10 : PROGRESS_EVENTS;
+    const bool is_slow = journal_can(run->journal, RUNS_PROGRAM) || run->s->app_count > 0;
+    const uint64_t batch = is_slow ? PROGRESS_EVENTS / 10 : PROGRESS_EVENTS;
     for (; progress != NULL && most > batch; most -= batch) {
         enum engine_end end = platform_advance(run->platform, until_ns, batch);
         if (end != ENGINE_COUNTED) {

@@ -295,8 +295,12 @@ class FalsePasses(Case):
         self.run_app("restart: 1s", "cd; [ -e f ] || { : >f; exit 1; }; sleep 9", 0)
 
     def test_never_needs_a_line_to_check(self):
-        self.assertIn("has printed no line", self.run_app("never: STALE", "echo STALE >log; sleep 9", 6))
+        self.assertIn("has printed no line", self.run_app("never: STALE", "echo STALE >log; sleep 99", 6))
         self.run_app("never: STALE", "echo started; sleep 9", 0)
+
+    def test_never_waits_for_the_first_line_of_a_program_that_logs_rarely(self):
+        self.run_app("never: STALE", "sleep 20; echo fine; sleep 99", 0)
+        self.run_app("never: STALE", "sleep 20; echo STALE; sleep 99", 7)
 
     def test_an_anchored_word_of_never_must_not_hide_behind_a_timestamp(self):
         for pattern, line in (("^STALE", "00:00:01 STALE"), ("^(OLD|STALE)", "2026-01-01 00:00:01,5 - STALE"),

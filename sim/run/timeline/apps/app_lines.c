@@ -262,7 +262,10 @@ void app_checks_read(struct instance *instance, const char *line)
     struct timeline *t = instance->process.timeline;
     const struct pattern_list *lists = instance->app->checks;
     struct app_patterns *patterns = &t->app_checks->patterns[instance->spec->app];
-    patterns->has_read_line = true;
+    if (!patterns->has_read_line) {
+        patterns->has_read_line = true;
+        instances_look(t);
+    }
     for (size_t i = 0; i < lists[APP_NEVER].count; i++) {
         if ((patterns->broken & bit(i)) != 0) {
             continue;

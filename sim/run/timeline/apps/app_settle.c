@@ -18,10 +18,25 @@ static bool apps_have_finally(const struct scenario *s)
     return false;
 }
 
+/* `never` counts only once a line has shown that the output of its application arrives. One that
+ * logs rarely gets the time of `finally` for that. */
+static bool first_line_is_owed(const struct timeline *t)
+{
+    for (size_t k = 0; k < t->s->app_count && t->s->settle; k++) {
+        const struct app_spec *app = &t->s->apps[k];
+        if (app->checks[APP_NEVER].count > 0 && !t->app_checks->patterns[k].has_read_line &&
+            (app_instances(app) & instances_running(t)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool apps_outlast_timeline(const struct timeline *t)
 {
-    return apps_have_finally(t->s) || scenario_tool_count(t->s) > 0 || takeovers_are_pending(t) ||
-           recoveries_are_pending(t) || t->journal->holding_checks.count > 0 || t->canaries != NULL;
+    return apps_have_finally(t->s) || first_line_is_owed(t) || scenario_tool_count(t->s) > 0 ||
+           takeovers_are_pending(t) || recoveries_are_pending(t) ||
+           t->journal->holding_checks.count > 0 || t->canaries != NULL;
 }
 
 static void heal(struct instance *instance)
@@ -93,7 +108,7 @@ bool instances_owe_finally(const struct timeline *t)
 
 void instances_look(struct timeline *t)
 {
-    if ((t->app_checks->awaits_finally && first_late(t) == NULL) ||
+    if ((t->app_checks->awaits_finally && first_late(t) == NULL && !first_line_is_owed(t)) ||
         (t->app_checks->awaits_takeovers && !takeovers_are_pending(t)) ||
         (t->app_checks->awaits_tools && t->journal->system->tools->are_done(t)) ||
         (t->app_checks->awaits_ends && instances_running(t) == 0)) {
@@ -119,7 +134,8 @@ bool cluster_may_serve_instances(const struct timeline *t)
 bool instances_await_finally(struct timeline *t)
 {
     if (!apps_have_finally(t->s)) {
-        return false;
+        t->app_checks->awaits_finally = first_line_is_owed(t);
+        return t->app_checks->awaits_finally;
     }
     if (!cluster_may_serve_instances(t)) {
         give_up_finally(t);
@@ -133,7 +149,7 @@ bool instances_await_finally(struct timeline *t)
         }
     }
     journal_add_row(t->journal, ROW_PLAIN, "settle", "no fault is left; waits for `finally`");
-    t->app_checks->awaits_finally = first_late(t) != NULL;
+    t->app_checks->awaits_finally = first_late(t) != NULL || first_line_is_owed(t);
     return t->app_checks->awaits_finally;
 }
 

@@ -19,8 +19,8 @@ static bool has_to_recover(const struct instance *instance)
 {
     const struct app_spec *app = instance->app;
     return app->checks_recovery && app->checks[APP_FINALLY].count == 0 &&
-           instance->process.view->canary == NULL && app->tool == APP_NO_TOOL &&
-           !instance_serves_load(instance) && instance_goes_on(instance);
+           app->tool == APP_NO_TOOL && !instance_serves_load(instance) &&
+           instance_goes_on(instance);
 }
 
 static void look_at(struct timeline *t, struct instance *instance)

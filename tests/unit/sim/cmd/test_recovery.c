@@ -295,7 +295,9 @@ static void test_a_canary_has_to_succeed_before_the_faults_and_after_them(void *
 {
     (void)state;
     write_scenario("", CRASH, "");
-    assert_int_equal(run_with_canary("quoratectl put a 1; " GIVES_UP), 0);
+    assert_int_equal(run_with_canary("while :; do quoratectl put a 1; sleep 1; done"), 0);
+    assert_int_equal(run_with_canary("quoratectl put a 1; " GIVES_UP), 6);
+    BROKEN(RULE_APPLICATION_RECOVERED);
     assert_int_equal(run_with_canary("quoratectl put a 1; sleep 9; quoratectl del a"), 7);
     BROKEN(RULE_APPLICATION_CANARY);
     assert_int_equal(run_with_canary(STARTS_LATE), 6);

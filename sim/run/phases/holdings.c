@@ -251,19 +251,6 @@ static void take_tail(const struct waiting *w, struct holding_check *check)
     check->tail = app_process_tail(&w->t->instances[check->status.instance].process);
 }
 
-/* True if another instance has failed the same line of `holds`. This one runs the same program, so
- * the run does not wait as long again for it. */
-static bool has_failed_sibling(const struct waiting *w, const struct holding_check *check)
-{
-    ARRAY_EACH (item, w->journal->holding_checks) {
-        if (finding_of(w, item)->has_failed && holding_checks_are_siblings(*item, check) &&
-            !holding_is_shared(&(*item)->holding) && !holding_is_shared(&check->holding)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A watch that only misses events can still be lost, which is another failure. */
 static void note_failures(const struct waiting *w)
 {
@@ -279,10 +266,6 @@ static void note_failures(const struct waiting *w)
             finding->first = finding->has_failed ? finding->first : *check;
             finding->has_failed = true;
         }
-    }
-    ARRAY_EACH (item, w->journal->holding_checks) {
-        struct finding *finding = finding_of(w, item);
-        finding->is_final |= !finding->has_failed && has_failed_sibling(w, *item);
     }
 }
 

@@ -204,8 +204,9 @@ static struct lesson endpoints_are_removed(const struct scene *scene)
     return (struct lesson){
         text_printf(scene->mem, "each member that %s has ever tried was removed from the cluster",
                     view->name),
-        "Let the client follow the member list, as AutoSyncInterval does in etcd's Go client, or "
-        "update its endpoints before the last one is removed."};
+        "Let the client use all of its endpoints, and follow the member list, as AutoSyncInterval "
+        "does in etcd's Go client. "
+        "If it can use only one member, name that in the application's `endpoints`."};
 }
 
 struct lesson scene_lesson(const struct scene *scene)

@@ -97,7 +97,7 @@ static const char *words_without_loss(const struct holding *holding,
         return "that was its first watch";
     }
     if (holding->kind == HOLDING_LEASED) {
-        return "its calls show no loss";
+        return "its calls show no loss, so a late or foreign write may have changed the key";
     }
     return holding->is_of_leader
                ? "it began to lead then, and unlike an earlier leader never watched it"

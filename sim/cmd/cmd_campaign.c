@@ -9,6 +9,7 @@
 #include "base/duration.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "blame_option.h"
 #include "build.h"
 #include "campaign/baseline.h"
@@ -28,6 +29,15 @@ static int take_unreached(void *into, const char *value, struct messages *messag
     struct campaign_command *c = into;
     c->line.options.unreached_path = value;
     return list_option_read(value, &c->unreached, messages);
+}
+
+static int take_rows(void *into, const char *value, struct messages *messages)
+{
+    struct campaign_command *c = into;
+    struct mem *mem = c->unreached.mem;
+    (void)messages;
+    text_list_add(&c->each_call.rows, text_copy(mem, value), mem);
+    return 0;
 }
 
 /* Returns the annotations, which are printed before the summary. */
@@ -341,8 +351,8 @@ static const struct option options[] = {
              "out (default: 40, and further ones make the campaign undecided)"},
     {.name = "--rows",
      .value = "WORDS",
-     .list = true,
-     .at = offsetof(struct campaign_command, each_call.rows),
+     .repeats = true,
+     .take = take_rows,
      .text = "with --each-call, test only the rows that contain all of these words, such as "
              "'recovery Put /workers/'; repeat it for further rows"},
     {.name = "--table-dir",

@@ -353,8 +353,8 @@ static bool add_action(const struct writer *w, const struct step *step)
 static void copy_keys(const struct writer *w, const struct tree *source, bool all)
 {
     static const char *const apart[] = {
-        "at", "after",           "when",       "every",  "each",    "as", "for",
-        "if", "until-recovered", "relay-part", "strict", "optional"};
+        "at", "after",           "when",       "every",  "each",     "as",           "for",
+        "if", "until-recovered", "relay-part", "strict", "optional", "survives-heal"};
     for (size_t i = 0; source != NULL && i < source->count; i++) {
         const char *key = source->keys[i]->text;
         bool copied = all || strcmp(key, "expect") == 0;
@@ -408,6 +408,9 @@ static void add_manner(const struct writer *w, const struct step *step)
     }
     if (step_is_optional(step)) {
         buf_add_str(w->out, ", optional: true");
+    }
+    if (step_survives_heal(step)) {
+        buf_add_str(w->out, ", survives-heal: true");
     }
 }
 

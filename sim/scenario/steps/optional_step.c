@@ -6,10 +6,20 @@
 
 #define KEY "optional"
 
+static bool is_true(const struct step *step, const char *key)
+{
+    const struct tree *value = step->source != NULL ? tree_get(step->source, key) : NULL;
+    return value != NULL && value->kind == TREE_SCALAR && strcmp(value->text, "true") == 0;
+}
+
 bool step_is_optional(const struct step *step)
 {
-    const struct tree *value = step->source != NULL ? tree_get(step->source, KEY) : NULL;
-    return value != NULL && value->kind == TREE_SCALAR && strcmp(value->text, "true") == 0;
+    return is_true(step, KEY);
+}
+
+bool step_survives_heal(const struct step *step)
+{
+    return is_true(step, "survives-heal");
 }
 
 void step_set_optional(struct step *step, bool is_optional, struct mem *mem)

@@ -106,6 +106,12 @@ static void read_optional(struct parser *p, void *into, const struct tree *t)
     value_bool(p, t, "`optional`", &(bool){false});
 }
 
+static void read_survives_heal(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    value_bool(p, t, "`survives-heal`", &(bool){false});
+}
+
 /* Reads `at`: a time of the timeline. */
 static void read_time(struct parser *p, struct step_reading *r)
 {
@@ -391,6 +397,8 @@ static const struct key_rule own_keys[] = {
     {"keep", keep_keep, "=clients", "Exempts clients from the partition"},
     {"heal", action_heal, "nothing | text",
      "Heals the fault with this label or, without a label, all network faults"},
+    {"survives-heal", read_survives_heal, "bool",
+     "Keeps a `heal` without a label from ending this fault; default: false"},
     {"every", keep_every, "span",
      "Repeats the step at this interval; `at` gives the first time, and `times` how often"},
     {"each", keep_each, "bool", "Fires each time that `when` becomes true"},

@@ -8,9 +8,8 @@
 
 #define WRITTEN_KEY "quorate-each-call"
 /* A watch may begin at the compacted revision, and an instance may be one revision ahead. */
-#define WRITES       3
-#define ROOT_COMMAND "user add root:"
-#define NEW_MEMBER   "table-new"
+#define WRITES     3
+#define NEW_MEMBER "table-new"
 
 /* TCP tries to connect again after 1 s, 3 s and 7 s. */
 #define BREAK_NS      (2500 * MS_NS)
@@ -33,6 +32,7 @@ struct writer {
     const char *condition; /* of the next steps */
     const char *callers;   /* the applications with rows */
     struct buf *out;
+    bool has_heal; /* a step of the user, which could end the faults of the table */
     /* What some case has. A step that none has would be a gap. */
     bool has_fault[CALL_FAULTS];
     bool has_script[SCRIPTS];
@@ -94,22 +94,14 @@ int64_t case_length_ns(const struct call_table *table, const struct call_case *c
 
 /* Steps -----------------------------------------------------------------------------------------*/
 
-static const char *find_login(const struct scenario *s, struct mem *mem)
+static bool has_heal(const struct scenario *s)
 {
+    bool found = false;
     for (size_t i = 0; i < s->step_count; i++) {
-        const struct action *a = &s->steps[i].action;
-        struct slice rest = slice_str(a->kind == ACTION_CTL ? a->ctl.text : "");
-        if (slice_starts_with(rest, ROOT_COMMAND)) {
-            rest = slice_from(rest, strlen(ROOT_COMMAND));
-            return text_printf(mem, "root:%s", text_copy_slice(mem, text_word(&rest)));
-        }
+        const struct step *step = &s->steps[i];
+        found |= step->action.kind == ACTION_HEAL && step->trigger.point.variable == NULL;
     }
-    for (size_t i = 0; i < s->load_count; i++) {
-        if (s->loads[i].user != NULL) {
-            return s->loads[i].user;
-        }
-    }
-    return NULL;
+    return found;
 }
 
 __attribute__((format(printf, 2, 3))) static void add_step(struct writer *w, const char *format,
@@ -117,8 +109,10 @@ __attribute__((format(printf, 2, 3))) static void add_step(struct writer *w, con
 {
     va_list args;
     va_start(args, format);
-    buf_printf(w->out, "  - {if: %s, %s}\n", w->condition, text_vprintf(w->mem, format, args));
+    const char *keys = text_vprintf(w->mem, format, args);
     va_end(args);
+    buf_printf(w->out, "  - {if: %s, %s%s}\n", w->condition, keys,
+               w->has_heal && strstr(keys, ", for: ") != NULL ? ", survives-heal: true" : "");
 }
 
 static const char *time_of(const struct writer *w, int64_t ns)
@@ -220,7 +214,8 @@ static void add_break(struct writer *w, enum script script)
     } else if (script == SCRIPT_BREAK_TWICE) {
         add_step(w,
                  "after: table-break.end, optional: true,\n     lose-response: {from: "
-                 "\"${app}.sender\", method: " APP_CALL_WATCH_EVENT ", within: %s}",
+                 "\"${app}.sender\", method: " APP_CALL_WATCH_EVENT
+                 ", within: %s}, as: " SECOND_LABEL,
                  time_of(w, NEXT_EVENT_NS));
     }
 }
@@ -321,8 +316,11 @@ static void add_script(struct writer *w, const struct scenario *s, enum script s
 
 void case_steps_write(const struct call_table *table, const struct scenario *s, struct buf *out)
 {
-    struct writer w = {
-        .table = table, .mem = out->mem, .login = find_login(s, out->mem), .out = out};
+    struct writer w = {.table = table,
+                       .mem = out->mem,
+                       .login = table->login,
+                       .has_heal = has_heal(s),
+                       .out = out};
     struct text_list callers = {0};
     const struct call_case *c;
     for (size_t i = 0; i < s->app_count; i++) {

@@ -129,37 +129,34 @@ static void note_idle_watches(struct call_table *table)
     }
 }
 
-static bool selects_any(const struct call_table *table, const char *selector)
+static bool selects_any(const struct call_table *table, struct text_list selection)
 {
     bool found = false;
-    ARRAY_EACH (row, table->rows) {
-        const char *stage = call_stage_names[row->stage];
-        found |=
-            selection_has(selector, text_printf(table->mem, "%s %s", stage, row->text), table->mem);
-        ARRAY_EACH (text, row->similar) {
-            found |=
-                selection_has(selector, text_printf(table->mem, "%s %s", stage, *text), table->mem);
-        }
+    ARRAY_EACH (row, table->listed) {
+        const char *text =
+            text_printf(table->mem, "%s %s", call_stage_names[row->stage], row->text);
+        found |= selection_has(selection, text, table->mem);
     }
-    ARRAY_EACH (c, table->further) {
-        found |= selection_has(selector, c->title, table->mem);
+    for (size_t i = 0; i < PLAIN_CASES + table->further.count; i++) {
+        const struct call_case *c = case_at(table, i);
+        found |= c->name != NULL && case_is_selected(table, c, selection);
     }
     return found;
 }
 
 /* A selector that has outlived its call must not turn the table into a pass. */
-static void note_selection(struct call_table *table, const char *selection)
+static void note_selection(struct call_table *table, struct text_list selection)
 {
     text_list_add(&table->notes, "The table has only the rows that --rows selects.", table->mem);
-    for (struct slice rest = slice_str(selection); rest.len > 0;) {
-        const char *selector = text_copy_slice(table->mem, text_trim(slice_cut(&rest, ',')));
-        if (!selects_any(table, selector)) {
-            text_list_add(&table->gaps,
-                          text_printf(table->mem,
-                                      "No row has all of the words `%s` of --rows. Without that "
-                                      "option, --list prints all cases.",
-                                      selector),
-                          table->mem);
+    for (size_t i = 0; i < selection.count; i++) {
+        if (!selects_any(table, (struct text_list){.items = &selection.items[i], .count = 1})) {
+            text_list_add(
+                &table->gaps,
+                text_printf(table->mem,
+                            "No row has all of the words `%s` of --rows. Take them from the stage "
+                            "and the call of a row, as the table shows them without that option.",
+                            selection.items[i]),
+                table->mem);
         }
     }
 }
@@ -188,10 +185,14 @@ void cases_choose(struct call_table *table, const struct each_call_options *opti
             }
         }
     }
+    struct call_case *final = &table->plain[PLAIN_FINAL_OUTAGE];
+    if (final->name != NULL && !case_is_selected(table, final, options->rows)) {
+        final->name = NULL;
+    }
     if (table->listed.count > 0) {
         further_cases_choose(table, options->rows);
     }
-    if (options->rows != NULL && table->listed.count > 0) {
+    if (options->rows.count > 0 && table->listed.count > 0) {
         note_selection(table, options->rows);
     }
     note_idle_watches(table);

@@ -146,7 +146,7 @@ bool column_applies(const struct call_table *table, const struct call_row *row,
     case COLUMN_OUTLIVES: return has_call && row_changes_keys(row);
     case COLUMN_LAST_RENEWAL: return has_call && row->method == METHOD_LEASE_KEEP_ALIVE;
     case COLUMN_NO_LEADER: return has_call && __builtin_popcountll(first_voters(table->s)) > 1;
-    case COLUMN_NO_SPACE: return has_call && needs_space(row);
+    case COLUMN_NO_SPACE: return has_call && needs_space(row) && table_acts_as_root(table);
     case COLUMN_BREAK_TWICE: return watch->nth_event > 0 || watch->rewritten_key != NULL;
     case COLUMN_BREAK_WATCH:
     case COLUMN_COMPACT_WATCH: return watch->sender != NULL;

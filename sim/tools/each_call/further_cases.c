@@ -1,7 +1,11 @@
 /* The cases that need no call: faults of the members, and a leadership that returns. */
+#include <ctype.h>
+
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "scenario/command.h"
+#include "scenario/tree.h"
 
 #define HOST_BYTES_MAX 48 /* in the name of a case */
 
@@ -12,6 +16,11 @@ uint64_t first_voters(const struct scenario *s)
         voters |= s->members[i].learner ? 0 : bit(i);
     }
     return voters;
+}
+
+bool table_acts_as_root(const struct call_table *table)
+{
+    return table->login == NULL || slice_starts_with(slice_str(table->login), "root:");
 }
 
 static const char *members_text(const struct call_table *table, uint64_t members)
@@ -42,6 +51,30 @@ static uint64_t if_alone(uint64_t members)
     return __builtin_popcountll(members) == 1 ? members : 0;
 }
 
+static bool has_word(const char *text, const char *word)
+{
+    for (const char *at = strstr(text, word); at != NULL; at = strstr(at + 1, word)) {
+        if ((at == text || !isalnum((unsigned char)at[-1])) &&
+            !isalnum((unsigned char)at[strlen(word)])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the members whose names occur in a part of the file, such as a command or a condition. */
+static uint64_t members_named(const struct scenario *s, const struct tree *t)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; t != NULL && i < t->count; i++) {
+        set |= members_named(s, t->items[i]);
+    }
+    for (size_t i = 0; t != NULL && t->kind == TREE_SCALAR && i < s->listed_count; i++) {
+        set |= has_word(t->text, s->members[i].name) ? bit(i) : 0;
+    }
+    return set;
+}
+
 /* Returns the members without which the scenario, or a program in it, could not go on. */
 static uint64_t irreplaceable_members(const struct call_table *table)
 {
@@ -54,20 +87,47 @@ static uint64_t irreplaceable_members(const struct call_table *table)
         set |= if_alone(members_in(s, &s->loads[i].endpoints));
     }
     for (size_t i = 0; i < s->step_count; i++) {
-        const struct action *a = &s->steps[i].action;
-        set |= members_in(s, &a->who) | if_alone(members_in(s, &a->ctl.via));
+        set |= members_named(s, s->steps[i].source);
+        set |= if_alone(members_in(s, &s->steps[i].action.ctl.via));
     }
-    for (size_t i = 0; i < s->end_count; i++) {
-        for (size_t k = 0; k < s->ends[i].role_count; k++) {
-            set |= bit(s->ends[i].roles[k].member);
-        }
+    for (size_t i = 0; i < s->expect_count; i++) {
+        set |= members_named(s, s->expects[i]);
     }
     return set;
 }
 
-static void add_case(struct call_table *table, const char *selection, struct call_case c)
+static bool changes_members(const struct action *a)
 {
-    if (selection_has(selection, c.title, table->mem)) {
+    return a->kind == ACTION_CTL && ctl_action_is(&a->ctl, "member", NULL) &&
+           !ctl_action_is(&a->ctl, "member", "list");
+}
+
+/* Returns why no member can be replaced; NULL: nothing forbids it. etcd changes only the members of
+ * a healthy cluster. */
+static const char *replacement_obstacle(const struct call_table *table)
+{
+    for (size_t i = 0; i < table->s->step_count; i++) {
+        const struct action *a = &table->s->steps[i].action;
+        if (action_effects(a) != 0 || changes_members(a)) {
+            return "No case replaces a member, because the scenario's own steps hit or change the "
+                   "members.";
+        }
+    }
+    return table_acts_as_root(table) ? NULL
+                                     : "No case replaces a member or raises NOSPACE, because no "
+                                       "step gives root a password.";
+}
+
+bool case_is_selected(const struct call_table *table, const struct call_case *c,
+                      struct text_list selection)
+{
+    return selection_has(selection, text_printf(table->mem, "%s %s", c->name, case_title(table, c)),
+                         table->mem);
+}
+
+static void add_case(struct call_table *table, struct text_list selection, struct call_case c)
+{
+    if (case_is_selected(table, &c, selection)) {
         c.result = RESULT_NOT_RUN;
         *ARRAY_PUSH(table->mem, table->further) = c;
     }
@@ -83,8 +143,8 @@ static const char *name_of(const struct call_table *table, const char *host, siz
                 : text_printf(table->mem, "host-%zu-%s", number, word);
 }
 
-static void add_member_cases(struct call_table *table, const char *selection, enum script script,
-                             uint64_t members)
+static void add_member_cases(struct call_table *table, struct text_list selection,
+                             enum script script, uint64_t members)
 {
     const bool lags = script == SCRIPT_MEMBER_LAGS;
     for (; members != 0; members &= members - 1) {
@@ -102,8 +162,28 @@ static void add_member_cases(struct call_table *table, const char *selection, en
     }
 }
 
+static void add_replacements(struct call_table *table, struct text_list selection)
+{
+    const uint64_t voters = first_voters(table->s);
+    const uint64_t kept = voters & irreplaceable_members(table);
+    const char *note = replacement_obstacle(table);
+    if (note == NULL) {
+        add_member_cases(table, selection, SCRIPT_MEMBER_REPLACED, voters & ~kept);
+    }
+    if (note == NULL && kept != 0) {
+        note = text_printf(table->mem,
+                           "No case replaces %s, which the scenario names, or which is the only "
+                           "endpoint of a client.",
+                           members_text(table, kept));
+    }
+    if (note != NULL && selection.count == 0) {
+        text_list_add(&table->notes, note, table->mem);
+    }
+}
+
 /* Each instance has a case, so one of them is that of the first leader with any seed. */
-static void add_returns(struct call_table *table, const char *selection, const struct app_spec *app)
+static void add_returns(struct call_table *table, struct text_list selection,
+                        const struct app_spec *app)
 {
     const struct instance_spec *instances = table->s->instances;
     for (size_t i = app->first; i < app->first + app->running; i++) {
@@ -125,22 +205,13 @@ static void add_returns(struct call_table *table, const char *selection, const s
     }
 }
 
-void further_cases_choose(struct call_table *table, const char *selection)
+void further_cases_choose(struct call_table *table, struct text_list selection)
 {
     const struct scenario *s = table->s;
     const uint64_t voters = first_voters(s);
     if (__builtin_popcountll(voters) >= 3) {
-        const uint64_t kept = voters & irreplaceable_members(table);
         add_member_cases(table, selection, SCRIPT_MEMBER_LAGS, voters);
-        add_member_cases(table, selection, SCRIPT_MEMBER_REPLACED, voters & ~kept);
-        if (kept != 0 && selection == NULL) {
-            text_list_add(&table->notes,
-                          text_printf(table->mem,
-                                      "No case replaces %s, which a step names, or which is the "
-                                      "only endpoint of a client.",
-                                      members_text(table, kept)),
-                          table->mem);
-        }
+        add_replacements(table, selection);
     }
     add_case(table, selection,
              (struct call_case){.name = "members-crash",

@@ -15,6 +15,7 @@
 #define OUTAGE_LABEL "table-outage"
 #define HEALED_LABEL "table-healed"
 #define FAULT_LABEL  "table-fault"
+#define SECOND_LABEL "table-second-break"
 
 enum call_stage {
     STAGE_START,
@@ -130,6 +131,7 @@ struct call_case {
     const char *reason;
     const char *gap; /* why it is undecided although its runs have passed; else NULL */
     uint64_t trace_hash;
+    bool broke_once;     /* in some seed, no event came for the second break */
     uint64_t restarts;   /* during a start; the most of any seed */
     const char *command; /* that repeats it; see cases_set_commands */
 };
@@ -201,8 +203,9 @@ struct call_table {
     uint64_t tested;          /* the instances whose calls get faults */
     uint64_t callers;         /* those of them whose application has made a call */
     uint64_t cut_off;         /* those of them that have done so without faults */
-    uint64_t pinned_members;  /* that an instance knows as localhost:2379 */
-    int64_t ttl_ns;           /* the longest of the leases that cases outlast; 0: there is none */
+    const char *login;       /* NAME:PASSWORD for the commands of the cases; NULL: they need none */
+    uint64_t pinned_members; /* that an instance knows as localhost:2379 */
+    int64_t ttl_ns;          /* the longest of the leases that cases outlast; 0: there is none */
     int64_t outage_at_ns;
     int64_t outage_ns;
     bool outage_hits_all;   /* also of an application with roles, because none led at that time */
@@ -286,8 +289,8 @@ struct lease_in_use lease_in_use_at(const struct app_requests *all,
 void rows_choose(struct call_table *table, const struct each_call_options *options);
 enum row_priority row_priority_of(const struct call_row *row, const char *keys,
                                   struct holding_list holdings, struct mem *mem);
-/* True if --rows, which may be NULL, selects a row or a further case with this text. */
-bool selection_has(const char *selection, const char *text, struct mem *mem);
+/* True if --rows selects a row or a case with this text, or is not given. */
+bool selection_has(struct text_list selection, const char *text, struct mem *mem);
 
 /* columns.c */
 extern const struct column call_columns[CALL_COLUMNS];
@@ -302,7 +305,12 @@ int64_t column_delay_ns(const struct call_table *table, const struct call_row *r
                         enum call_column column);
 
 /* further_cases.c */
-void further_cases_choose(struct call_table *table, const char *selection);
+void further_cases_choose(struct call_table *table, struct text_list selection);
+/* For a case without a row. */
+bool case_is_selected(const struct call_table *table, const struct call_case *c,
+                      struct text_list selection);
+/* False if the cases have to authenticate, and know only another user. */
+bool table_acts_as_root(const struct call_table *table);
 /* Returns the members that vote from the start. */
 uint64_t first_voters(const struct scenario *s);
 

@@ -37,6 +37,9 @@ static void add_case(const struct call_table *table, const struct call_case *c, 
     add_text(j, "identifier", c->failure);
     add_text(j, "reason", c->gap != NULL ? c->gap : c->reason);
     json_key_u64(j, "restarts", c->restarts);
+    if (c->script == SCRIPT_BREAK_TWICE) {
+        json_key_bool(j, "broke_once", c->broke_once);
+    }
     add_text(j, "trace_hash",
              c->runs > 0 ? text_printf(table->mem, "%016llx", (unsigned long long)c->trace_hash)
                          : NULL);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "journal/canary.h"
+#include "journal/command.h"
 #include "scenario/holdings.h"
 
 #define ROWS_MAX      5000         /* of one run, and of one priority */
@@ -326,6 +327,20 @@ static void note_localhost(struct call_table *table, const struct journal *journ
     }
 }
 
+static const char *login_of(const struct call_table *table, const struct journal *journal)
+{
+    const char *password = root_password(&journal->calls, 0, journal->mem);
+    if (password != NULL) {
+        return text_printf(table->mem, "root:%s", password);
+    }
+    for (size_t i = 0; i < table->s->load_count; i++) {
+        if (table->s->loads[i].user != NULL) {
+            return table->s->loads[i].user;
+        }
+    }
+    return NULL;
+}
+
 static void plan_outage(struct listing *l, int64_t started_ns)
 {
     struct call_table *table = l->table;
@@ -371,6 +386,7 @@ void list_first_calls(struct call_table *table, const struct journal *journal)
     }
     add_rows(l);
     table->cut_off = table->callers;
+    table->login = login_of(table, journal);
     note_localhost(table, journal);
     plan_outage(l, started_ns);
 }

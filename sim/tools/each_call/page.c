@@ -21,7 +21,8 @@ static void say(struct buf *out, const char *html, const char *text)
 static void write_link(const struct call_case *c, struct buf *out)
 {
     buf_printf(out, "<a href=\"#%s\">", c->name);
-    page_badge(out, grades[c->result], case_result_names[c->result]);
+    page_badge(out, grades[c->result],
+               c->result == RESULT_OK && c->broke_once ? "once" : case_result_names[c->result]);
     buf_add_str(out, c->restarts > 0 ? "</a>*" : "</a>");
 }
 

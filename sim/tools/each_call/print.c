@@ -50,11 +50,13 @@ const char *table_legend(const struct call_table *table)
     struct buf text = {.mem = table->mem};
     bool has_result[CASE_RESULTS] = {0};
     bool has_restart = false;
+    bool has_single_break = false;
     int64_t late_ns = 0;
     const struct call_case *c;
     for (size_t i = 0; (c = case_at(table, i)) != NULL; i++) {
         has_result[c->result] |= c->name != NULL;
         has_restart |= c->restarts > 0;
+        has_single_break |= c->result == RESULT_OK && c->broke_once;
     }
     ARRAY_EACH (row, table->rows) {
         late_ns = MAX(late_ns, row->cases[COLUMN_LATE_REQUEST].delay_ns);
@@ -69,6 +71,9 @@ const char *table_legend(const struct call_table *table)
     }
     for (enum case_result result = 0; result < CASE_RESULTS; result++) {
         buf_add_str(&text, has_result[result] && meanings[result] != NULL ? meanings[result] : "");
+    }
+    if (has_single_break) {
+        buf_add_str(&text, " once: ok, but no event came for the second break.");
     }
     if (has_restart) {
         buf_add_str(&text, " *: the program exited during its start, and was started again.");
@@ -88,6 +93,9 @@ static void end_line(struct buf *out)
 
 static const char *cell_of(const struct call_table *table, const struct call_case *c)
 {
+    if (c->result == RESULT_OK && c->broke_once) {
+        return "once";
+    }
     return c->name == NULL
                ? "-"
                : text_printf(table->mem, "%s%s", cell_texts[c->result], c->restarts > 0 ? "*" : "");

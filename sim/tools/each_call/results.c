@@ -45,10 +45,11 @@ const char *description_other_hit(const struct call_table *table, const struct c
     struct reader r = reader_of(description);
     const enum miss miss = read_u8(&r);
     (void)read_u32(&r);
+    (void)read_u8(&r);
     if (c->row == NULL || r.failed || miss != MISS_NONE) {
         return NULL;
     }
-    const struct slice key = slice_from(description, sizeof(uint8_t) + sizeof(uint32_t));
+    const struct slice key = slice_from(description, 2 * sizeof(uint8_t) + sizeof(uint32_t));
     const char *pattern = key.len > 0 ? key_pattern(key, table->mem) : NULL;
     if (pattern == NULL || is_same_text(pattern, c->row->key)) {
         return NULL;
@@ -62,13 +63,17 @@ const char *description_other_hit(const struct call_table *table, const struct c
     return is_other ? pattern : NULL;
 }
 
-/* An enum miss, the number of restarts during a start, and the key of the call that was hit. */
+/* An enum miss, the number of restarts during a start, whether a second break has found no event,
+ * and the key of the call that was hit. */
 void case_describe_run(const struct run *run, struct buf *out)
 {
     const struct journal *journal = run_journal(run);
     const struct call_hit *hit = NULL;
     uint32_t restarts = 0;
+    bool broke_once = false;
     for (size_t i = 0; i < journal->s->step_count; i++) {
+        broke_once |= is_same_text(journal->s->steps[i].label, SECOND_LABEL) &&
+                      journal->steps[i].call.count == 0;
         hit = is_same_text(journal->s->steps[i].label, FAULT_LABEL) ? &journal->steps[i].call : hit;
     }
     for (size_t i = 0; i < journal->instance_count; i++) {
@@ -78,6 +83,7 @@ void case_describe_run(const struct run *run, struct buf *out)
     struct slice keys = slice_str(hit != NULL && hit->count > 0 ? hit->main_keys : "");
     buf_add_u8(out, outage_has_missed(journal) ? MISS_OUTAGE : miss);
     buf_add_u32(out, restarts);
+    buf_add_u8(out, broke_once);
     buf_add_slice(out, slice_cut(&keys, '\n'));
 }
 
@@ -122,6 +128,7 @@ void case_add(struct call_case *c, const struct call_case *more)
 {
     const uint64_t runs = c->runs + more->runs;
     const uint64_t restarts = MAX(c->restarts, more->restarts);
+    const bool broke_once = c->broke_once || more->broke_once;
     const bool is_worse =
         more->result > c->result || (more->result == c->result && more->seed < c->seed);
     if (more->runs > 0 && (c->runs == 0 || is_worse)) {
@@ -129,6 +136,7 @@ void case_add(struct call_case *c, const struct call_case *more)
     }
     c->runs = runs;
     c->restarts = restarts;
+    c->broke_once = broke_once;
 }
 
 void case_add_run(const struct call_table *table, struct call_case *c,
@@ -139,6 +147,7 @@ void case_add_run(const struct call_table *table, struct call_case *c,
         read_u8(&r) != MISS_NONE || description_other_hit(table, c, run->description) != NULL;
     const uint64_t restarts = read_u32(&r);
     struct call_case own = *c;
+    own.broke_once = read_u8(&r) != 0;
     own.verdict = run->summary->rule != NULL ? VERDICT_PASS : run->summary->verdict;
     own.seed = run->seed;
     own.trace_hash = run->summary->trace_hash;

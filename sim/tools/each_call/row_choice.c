@@ -3,6 +3,7 @@
  * While all calls fit, each has its own rows. Otherwise similar calls share theirs: those of one
  * kind whose keys are in one directory. The choice begins with the fewest groups, and splits them
  * for as long as there is room, those of the highest priority first. */
+#define _GNU_SOURCE /* for strcasestr */
 #include "base/macros.h"
 #include "base/sort.h"
 #include "base/text.h"
@@ -50,20 +51,19 @@ static const char *text_of(const struct call_table *table, const struct call_row
     return buf_cstr(&text);
 }
 
-bool selection_has(const char *selection, const char *text, struct mem *mem)
+bool selection_has(struct text_list selection, const char *text, struct mem *mem)
 {
-    for (struct slice rest = slice_str(selection != NULL ? selection : ""); rest.len > 0;) {
-        struct slice words = text_trim(slice_cut(&rest, ','));
+    ARRAY_EACH (selector, selection) {
+        struct slice words = text_trim(slice_str(*selector));
         bool has_all = words.len > 0;
         while (words.len > 0) {
-            const struct slice word = text_word(&words);
-            has_all &= text_find(slice_str(text), text_copy_slice(mem, word)) >= 0;
+            has_all &= strcasestr(text, text_copy_slice(mem, text_word(&words))) != NULL;
         }
         if (has_all) {
             return true;
         }
     }
-    return selection == NULL;
+    return selection.count == 0;
 }
 
 /* A read or a watch of a wider prefix covers the declared one too. */

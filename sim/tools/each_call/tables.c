@@ -307,7 +307,7 @@ static int make_table(struct call_table *table, const struct each_call_options *
     if (err != 0) {
         return err;
     }
-    if (table->listed.count > 0 && options->rows == NULL && has_final_outage(table)) {
+    if (table->listed.count > 0 && has_final_outage(table)) {
         table->plain[PLAIN_FINAL_OUTAGE] =
             (struct call_case){.name = "final-outage", .result = RESULT_NOT_RUN};
     }

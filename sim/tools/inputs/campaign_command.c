@@ -19,7 +19,7 @@ static const char *table_option_of(const struct each_call_options *options)
     if (options->calls_max != 0) {
         return "--max-calls";
     }
-    if (options->rows != NULL) {
+    if (options->rows.count > 0) {
         return "--rows";
     }
     return options->dir != NULL ? "--table-dir" : NULL;

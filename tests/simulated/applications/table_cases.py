@@ -136,10 +136,26 @@ class Members(Case):
             names = self.names(self.file(apps, more=more, members=3), f"while sleep 5; do {command}; done")
             self.assertEqual([name for name in names if "replaced" in name], ["n2-replaced", "n3-replaced"])
 
+    def test_the_steps_of_the_scenario_neither_end_these_faults_nor_fail_by_them(self):
+        file = self.file(f"w: {{{CHECKED}}}", "at: 0s, ctl: user add root --new-user-password=pw", "ctl: user grant-role root root",
+                         "ctl: auth enable", "at: 13s, ctl: put a seen --user=root:pw", "at: 14s, heal: ",
+                         "at: 14s, when: 'printed(w, \"seen\")', within: 9s", "ctl: get n2 --user=root:pw", members=3)
+        self.write(file, self.read(file).replace("until: 5s", "until: 30s"))
+        command = "echo up; sleep 1; until quoratectl --user=root:pw put b 1; do sleep 1; done; while sleep 2; do quoratectl --user=root:pw get a; done"
+        self.assertEqual([name for name in self.names(file, command) if "replaced" in name], ["n1-replaced", "n3-replaced"])
+        self.assertRegex(self.run_case("n1-lags", command), r"\n +7\d\.\d+ +step +heal table-lag")
+        for name in "n1-replaced", "members-crash", "start-Put-b-no-space":
+            self.run_case(name, command)
+
     def test_a_watch_breaks_again_at_its_next_event(self):
         self.write("w.sh", "sleep 0.5; quoratectl watch k" + SLEEP)
         self.names(self.file("w: {}", "every: 2s, ctl: put k 1"), "sh w.sh")
         self.assertEqual(self.run_case("start-Watch-k-break-twice", "sh w.sh").count("drops a WatchEvent"), 2)
+        self.write("w.sh", """while sleep 0.5; do
+            curl -sN $ETCDCTL_ENDPOINTS/v3/watch -d '{"create_request": {"key": "aw=="}}'; done""")
+        file = self.file("w: {recovery-check: false}", "at: 1s, ctl: put k 1")
+        said = self.quorate("campaign", file, "--each-call", "--rows", "start Watch", "--app", "w=sh w.sh")
+        self.assertRegex(said, r"Watch k +ok +once +ok\n")
 
 
 class Choice(Case):
@@ -161,6 +177,8 @@ class Choice(Case):
                          [("Put", "/app/many/g", 3), ("Put", "/app/few/g", 0), ("Put", "/app/few/h", 0)])
         self.assertEqual(self.rows(command, "--rows", "start many/i", "--rows", "few/h"),
                          [("Put", "/app/many/i", 0), ("Put", "/app/few/h", 0)])
+        self.assertEqual(self.names(self.file(), f"echo up; {command}{SLEEP}", "--rows", "Members-Crash"),
+                         ["no-faults", "outage", "members-crash"])
         self.assertEqual(self.rows(command, "--rows", "gone", code=UNDECIDED), [])
 
     def test_keys_in_any_script_have_rows_that_line_up(self):

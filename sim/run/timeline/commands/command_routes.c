@@ -53,3 +53,18 @@ bool command_defer(struct timeline *t, size_t index)
     }
     return false;
 }
+
+bool command_extends_wait(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    int64_t last_ns = 0; /* when the last of those commands runs, or has run */
+    for (size_t i = index + 1; i < t->s->step_count; i++) {
+        last_ns = MAX(last_ns, t->steps[i].resumed_ns);
+    }
+    const int64_t limit_ns = last_ns + t->s->steps[index].trigger.within_ns;
+    if (st->record->phase != STEP_WATCHED || last_ns == 0 || limit_ns <= journal_now(t->journal)) {
+        return false;
+    }
+    engine_set(t->engine, &st->late, limit_ns);
+    return true;
+}

@@ -20,6 +20,9 @@ const char *members_fill(struct timeline *t, const char *text);
 uint64_t command_members(const struct timeline *t, size_t index);
 /* If the step is a command that has to wait, sets its trigger again and returns true. */
 bool command_defer(struct timeline *t, size_t index);
+/* If the step waits for a condition while a command above it waits, gives it its time again after
+ * that command, and returns true. */
+bool command_extends_wait(struct timeline *t, size_t index);
 
 /* command_result.c */
 /* Records what the command of a step has done. `result` is what it printed. */

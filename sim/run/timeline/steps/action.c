@@ -12,6 +12,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "journal/fault_ends.h"
+#include "scenario/optional_step.h"
 
 static bool has_pod(const struct timeline *t, const struct member *m)
 {
@@ -546,7 +547,8 @@ static void do_heal(struct timeline *t, size_t index)
     for (size_t i = 0; i < t->s->step_count; i++) {
         bool of_links =
             plays[t->s->steps[i].action.kind].end == end_network || t->steps[i].holds_call;
-        bool meant = a->heal_all ? of_links : a->heal_step == i;
+        bool meant =
+            a->heal_all ? of_links && !step_survives_heal(&t->s->steps[i]) : a->heal_step == i;
         if (meant && t->journal->steps[i].fired_ns != NEVER_NS) {
             action_end(t, i);
         } else if (meant && !a->heal_all) {

@@ -245,7 +245,7 @@ static void on_late(struct engine_event *event)
 {
     struct step_state *st = container_of(event, struct step_state, late);
     struct timeline *t = st->timeline;
-    if (t->journal->phase != RUN_TIMELINE) {
+    if (t->journal->phase != RUN_TIMELINE || command_extends_wait(t, st->index)) {
         return;
     }
     if (st->record->phase == STEP_FIRED && t->s->steps[st->index].action.kind == ACTION_CALL) {

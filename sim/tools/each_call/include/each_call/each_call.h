@@ -18,8 +18,7 @@ struct each_call_options {
     /* The distinct calls of a table. With 0 they are EACH_CALL_DEFAULT_CALLS, and further calls
      * keep the campaign from passing. */
     uint64_t calls_max;
-    /* Selectors, separated by commas: a row needs all words of one. NULL: all rows. */
-    const char *rows;
+    struct text_list rows;        /* a row needs all words of one of these; empty: all rows */
     const char *dir;              /* for the cases and the pages; NULL: EACH_CALL_DIR */
     struct progress_meter *meter; /* for the runs that list the calls */
 };

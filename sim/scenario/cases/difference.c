@@ -34,7 +34,7 @@ static bool are_equal(const struct tree *a, const struct tree *b, const char *co
     return is_equal;
 }
 
-static bool are_same_points(const struct point *a, const struct point *b)
+bool points_are_equal(const struct point *a, const struct point *b)
 {
     return a->kind == b->kind && a->step == b->step && a->offset_ns == b->offset_ns;
 }
@@ -71,8 +71,8 @@ static bool have_same_reaches(const struct scenario *a, const struct scenario *b
         const struct reach_spec *one = &a->reaches[i];
         const struct reach_spec *two = &b->reaches[i];
         is_same = one->at.line == two->at.line && one->step == two->step &&
-                  are_same_points(&one->after, &two->after) &&
-                  are_same_points(&one->before, &two->before);
+                  points_are_equal(&one->after, &two->after) &&
+                  points_are_equal(&one->before, &two->before);
     }
     return is_same;
 }
@@ -118,7 +118,7 @@ size_t scenario_next_different_step(const struct scenario *a, const struct scena
             break;
         }
         if (i >= from && (one->at.line != two->at.line ||
-                          !are_same_points(&one->trigger.point, &two->trigger.point) ||
+                          !points_are_equal(&one->trigger.point, &two->trigger.point) ||
                           !are_equal(one->source, two->source, no_keys))) {
             return i;
         }
@@ -130,5 +130,5 @@ size_t scenario_next_different_step(const struct scenario *a, const struct scena
 bool triggers_fire_together(const struct trigger *a, const struct trigger *b)
 {
     return a->kind == b->kind && (a->kind == TRIGGER_AT || a->kind == TRIGGER_AFTER) &&
-           are_same_points(&a->point, &b->point);
+           points_are_equal(&a->point, &b->point);
 }

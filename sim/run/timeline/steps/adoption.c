@@ -158,8 +158,7 @@ static int64_t point_ns(const struct timeline *t, const struct point *point)
 static int64_t points_shared_ns(const struct timeline *t, const struct point *a,
                                 const struct point *b)
 {
-    const bool is_same = a->kind == b->kind && a->step == b->step && a->offset_ns == b->offset_ns;
-    return is_same ? INT64_MAX : MIN(point_ns(t, a), point_ns(t, b));
+    return points_are_equal(a, b) ? INT64_MAX : MIN(point_ns(t, a), point_ns(t, b));
 }
 
 /* A canary takes its pace from the intervals of expectations. */

@@ -11,6 +11,7 @@ bool scenario_has_same_setup(const struct scenario *a, const struct scenario *b)
  * step; SIZE_MAX: there is none. A step in another line of the file is different too. */
 size_t scenario_next_different_step(const struct scenario *a, const struct scenario *b,
                                     size_t from);
+bool points_are_equal(const struct point *a, const struct point *b);
 /* True if both count from the same time or step, and fire without a condition. */
 bool triggers_fire_together(const struct trigger *a, const struct trigger *b);
 

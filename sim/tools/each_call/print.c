@@ -113,6 +113,8 @@ static const char *label_of(const struct call_table *table, const struct call_ro
 static struct slice take_line(struct slice *rest, int room, int *width)
 {
     const struct slice text = *rest;
+    struct slice after_break = {0}; /* the last slash or blank that is not early in the line */
+    int break_width = 0;
     *width = 0;
     while (rest->len > 0) {
         const size_t bytes = MAX(slice_utf8_length(*rest), (size_t)1);
@@ -120,10 +122,16 @@ static struct slice take_line(struct slice *rest, int room, int *width)
         (void)mbrtowc(&character, (const char *)rest->ptr, bytes, &(mbstate_t){0});
         const int own = wcwidth(character) >= 0 ? wcwidth(character) : 1;
         if (*width + own > room) {
+            *rest = break_width > 0 ? after_break : *rest;
+            *width = break_width > 0 ? break_width : *width;
             break;
         }
         *width += own;
         *rest = slice_from(*rest, bytes);
+        if ((character == L'/' || character == L' ') && *width > room / 3) {
+            after_break = *rest;
+            break_width = *width;
+        }
     }
     return slice_of(text.ptr, text.len - rest->len);
 }
@@ -159,6 +167,7 @@ static struct grid grid_of(const struct call_table *table, enum column_group gro
         struct slice label = slice_str(label_of(table, row));
         int width = 0;
         (void)take_line(&label, room - 2, &width);
+        width = label.len > 0 ? room - 2 : width;
         grid.call_width = MAX(grid.call_width, grid_has_row(&grid, row) ? width + 2 : 0);
     }
     return grid;

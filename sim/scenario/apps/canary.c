@@ -5,19 +5,21 @@
 #include "base/text.h"
 #include "scenario/holdings.h"
 
-#define DIGITS  "0123456789"
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS "0123456789"
+/* Before the first `=`, these show that it is a part of a path or a command. */
+#define NOT_IN_NAMES " \t\n:/'\"`$\\;|&<>()"
 
-/* Takes NAME= or NAME.any= from the beginning of the request. */
+/* Takes NAME= or NAME.any= from the beginning of the request. A malformed name is taken too, so
+ * that it is reported and does not reach a shell. */
 static void take_name(struct canary *canary)
 {
     const char *text = canary->request;
-    const size_t len = strspn(text, LETTERS DIGITS "_-");
-    const bool is_of_any = slice_starts_with(slice_str(text + len), CANARY_ANY "=");
-    if (len > 0 && (is_of_any || text[len] == '=')) {
-        canary->name = slice_of(text, len);
-        canary->is_of_any = is_of_any;
-        canary->request = strchr(text, '=') + 1;
+    const size_t len = strcspn(text, "=" NOT_IN_NAMES);
+    const size_t any_len = strlen(CANARY_ANY);
+    if (len > 0 && text[len] == '=') {
+        canary->is_of_any = len > any_len && memcmp(text + len - any_len, CANARY_ANY, any_len) == 0;
+        canary->name = slice_of(text, canary->is_of_any ? len - any_len : len);
+        canary->request = text + len + 1;
     }
 }
 
@@ -73,10 +75,15 @@ static void explain_missing_owner(const struct scenario *s, const struct canary 
     } else if (canary->name.len == 0) {
         buf_printf(out, "has to name one of the applications, as in --canary %s=...\n",
                    s->apps[0].name);
+    } else if (slice_find(canary->name, '.') >= 0) {
+        buf_printf(out,
+                   "names \"%.*s\", which is no application; write NAME= for each of its "
+                   "instances, or NAME" CANARY_ANY "= if one is enough\n",
+                   (int)canary->name.len, (const char *)canary->name.ptr);
     } else {
         buf_printf(out,
-                   "names \"%.*s\", which is no program of yours under `apps`; to set a variable, "
-                   "begin the command with `env`\n",
+                   "names \"%.*s\", which is no program of yours under `apps`; " CANARY_ENV_ADVICE
+                   "\n",
                    (int)canary->name.len, (const char *)canary->name.ptr);
     }
 }

@@ -46,7 +46,8 @@ bool app_options_is_program(struct slice word)
 
 /* Returns false after a message. app_images_open checks the programs of images. */
 static bool has_program(const struct app_commands *apps, const char *option,
-                        const struct app_command *command, struct messages *messages)
+                        const struct app_command *command, const char *advice,
+                        struct messages *messages)
 {
     struct slice rest = slice_str(command->line);
     struct slice program = text_word(&rest);
@@ -54,11 +55,11 @@ static bool has_program(const struct app_commands *apps, const char *option,
         app_options_is_program(program)) {
         return true;
     }
-    messages_error(messages, "%s: \"%.*s\" is %s", option, (int)program.len,
-                   (const char *)program.ptr,
-                   slice_find(program, '/') >= 0
-                       ? "not an executable file"
-                       : "not in PATH; prefix it with ./ if it is in this directory");
+    messages_error(
+        messages, "%s: \"%.*s\" is %s%s", option, (int)program.len, (const char *)program.ptr,
+        slice_find(program, '/') >= 0 ? "not an executable file"
+                                      : "not in PATH; prefix it with ./ if it is in this directory",
+        advice);
     return false;
 }
 
@@ -76,7 +77,8 @@ static bool has_canary_programs(const struct app_commands *apps, struct messages
                 (const char *)canary.name.ptr);
         }
         if (!has_program(&(struct app_commands){0}, option,
-                         &(struct app_command){canary.name, canary.request}, messages)) {
+                         &(struct app_command){canary.name, canary.request},
+                         canary.name.len > 0 ? ";\n  " CANARY_ENV_ADVICE : "", messages)) {
             messages_blame(messages, "--canary", i);
             return false;
         }
@@ -93,7 +95,7 @@ static bool has_programs(const struct run_inputs *inputs, struct mem *mem,
     char option[128];
     for (const struct app_command *c = apps->named; c < apps->named + apps->count; c++) {
         fmt(option, sizeof(option), "--app %.*s", (int)c->name.len, (const char *)c->name.ptr);
-        if (!has_program(apps, option, c, messages)) {
+        if (!has_program(apps, option, c, "", messages)) {
             messages_blame(messages, "--app", (size_t)(c - apps->named));
             return false;
         }
@@ -101,7 +103,7 @@ static bool has_programs(const struct run_inputs *inputs, struct mem *mem,
     const struct run_input_values values = run_inputs_values(inputs, mem);
     ARRAY_EACH (given, values) {
         if (given->input->type == RUN_INPUT_POD_LINE &&
-            !has_program(apps, given->input->option, &(struct app_command){image, given->value},
+            !has_program(apps, given->input->option, &(struct app_command){image, given->value}, "",
                          messages)) {
             messages_blame(messages, given->input->option, 0);
             return false;

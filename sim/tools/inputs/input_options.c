@@ -124,10 +124,15 @@ static int check_holding(const struct app_commands *apps, const char *text, stru
 static int check_canary(const char *text, struct messages *messages)
 {
     struct canary canary;
-    return canary_parse(text, &canary)
-               ? 0
-               : option_refuse("--canary", "a port and path, as in :8080/users, or a command", text,
-                               messages);
+    if (canary_parse(text, &canary)) {
+        return 0;
+    }
+    return option_refuse(
+        "--canary",
+        canary.name.len > 0 && !canary.is_of_any
+            ? "a port and path, as in :8080/users, or a command (" CANARY_ENV_ADVICE ")"
+            : "a port and path, as in :8080/users, or a command",
+        text, messages);
 }
 
 /* The names of members are checked with each scenario. */

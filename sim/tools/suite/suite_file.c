@@ -143,12 +143,32 @@ static void add_setting(struct reading *r, struct suite_entry *e, struct suite_s
     }
 }
 
+/* `true` and `yes` are also programs, so such a canary would run and test nothing. */
+static bool looks_like_switch(const char *text)
+{
+    static const char *const words[] = {"true", "false", "yes", "no", "y", "n", "on", "off"};
+    const struct slice word = text_trim(slice_str(text));
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        if (word.len == strlen(words[i]) &&
+            strncasecmp((const char *)word.ptr, words[i], word.len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_value(struct reading *r, struct suite_entry *e, struct suite_setting setting,
                       const struct tree *t)
 {
     struct buf pair = {.mem = r->mem};
     if (t->kind != TREE_SCALAR) {
         refuse_value(r, setting.option, t);
+        return;
+    }
+    if (setting.option->input == run_input_named("--canary") && looks_like_switch(t->text)) {
+        diagnostic_add(r->errors, t->at,
+                       "`canary` is not a switch; write `canary: \":8080/users\"` or `canary: "
+                       "COMMAND`, or `null` for none");
         return;
     }
     setting.at = t->at;

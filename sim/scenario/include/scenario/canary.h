@@ -5,7 +5,8 @@
 
 #include "scenario/scenario.h"
 
-#define CANARY_ANY ".any" /* follows the NAME of --canary */
+#define CANARY_ANY        ".any" /* follows the NAME of --canary */
+#define CANARY_ENV_ADVICE "to set a variable, begin the command with `env`"
 
 /* Its texts are parts of the option's value. */
 struct canary {

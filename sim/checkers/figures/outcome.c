@@ -18,6 +18,7 @@
 #include "journal/call_parts.h"
 #include "responses/responses.h"
 #include "rules/table.h"
+#include "watch_blindness.h"
 
 /* So many last writes have to fail before a cluster with a leader counts as not serving. A single
  * one may only have met a faulty member. */
@@ -354,6 +355,7 @@ struct run_outcome outcome_of_run(const struct journal *journal, const struct fi
     take_figures(journal, figures, &o);
     count_command_losses(journal, &o);
     note_time(journal, command_watch_delay_ns(journal), &o.harms[HARM_STALE_WATCH]);
+    note_time(journal, longest_watch_blindness_ns(journal), &o.harms[HARM_APP_WATCH_LAG]);
     take_failures(journal, &o);
     count_lost_writes(journal, &o);
     take_audit(&journal->audit, &o);

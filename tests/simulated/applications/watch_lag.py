@@ -115,13 +115,24 @@ class Moving(Case):
 
     def test_the_program_that_moves_is_never_rated_worse(self):
         others = "at: 1s, every: 500ms, ctl: put /b 1, via: n2, times: 4"
-        for keys, steps, stays in ((MIRROR, (WRITES, STALE), "degraded"), (WATCH, (STALE,), "good"),
+        for keys, steps, stays in ((MIRROR, (WRITES, STALE), "degraded"), (WATCH, (STALE,), "degraded"),
                                    ("endpoints: [n1, n2]", (WRITES, STALE), "good"),
                                    (MIRROR, (WRITES, STALE.replace("12s", "4s")), "good"),
-                                   (MIRROR, (others, STALE, "at: 3500ms, compact: newest, via: n2"), "good")):
+                                   (MIRROR, (others, STALE, "at: 3500ms, compact: newest, via: n2"), "degraded")):
             self.assertEqual(self.grade(keys, *steps), (stays, 0), steps)
             grade, canceled = self.grade(keys, *steps, habits="moves")
             self.assertEqual((grade, canceled > 0), ("good", True), steps)
+
+    def test_staying_on_a_stale_member_is_no_better_than_noticing_it_by_a_timeout(self):
+        before = "ALL=$ETCDCTL_ENDPOINTS; export ETCDCTL_ENDPOINTS=${ALL%,*}; sleep 4; quoratectl get a; ETCDCTL_ENDPOINTS=${ALL#*,};"
+        self.assertEqual(list(self.report(WATCH, STALE, before=before)["outcome"]["harms"]), ["app_unserved_ns"])
+        for fault in STALE, "at: 3s, pause: n1, for: 12s":
+            run = self.report(WATCH, "at: 1s, ctl: put /a/k 1", fault, limit="at: end, watch-lag: <= 1s")
+            self.assertAlmostEqual(run["outcome"]["harms"]["app_watch_lag_ns"] / 1e9, 12, delta=1)
+
+    def test_a_second_watch_on_a_working_member_is_enough(self):
+        second = "ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS#*,} /usr/bin/python3 -S follower.py &"
+        self.assertEqual(self.grade(WATCH, STALE, before=second), ("good", 0))
 
     def test_a_canceled_watch_that_is_replaced_late_degrades_the_outcome(self):
         for length, harms in ("12s", {}), ("4s", {"canceled_watches": 1}):  # after which staying would have worked

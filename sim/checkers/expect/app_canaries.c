@@ -134,10 +134,20 @@ static void fail_lost_service(struct journal *journal, const struct subject *s)
     }
     char waited[32];
     duration_format(waited, sizeof(waited), r->waited_ns / MIN_NS * MIN_NS);
-    breach.text = text_printf(
-        journal->mem, "the canary of %s still fails %s after %s; it last succeeded at %ss", s->name,
-        waited, r->follows_final_outage ? "the final outage" : "the faults",
-        failure_time(journal, s->last_success_ns));
+    const char *cause = r->follows_final_outage ? "the final outage" : "the faults";
+    const char *last = failure_time(journal, s->last_success_ns);
+    if (r->missed_ns > 0) {
+        char steady[32];
+        duration_format(steady, sizeof(steady), r->missed_ns);
+        breach.text = text_printf(journal->mem,
+                                  "the canary of %s does not keep succeeding: in %s after %s, it "
+                                  "always failed again within %s; it last succeeded at %ss",
+                                  s->name, waited, cause, steady, last);
+    } else {
+        breach.text = text_printf(
+            journal->mem, "the canary of %s still fails %s after %s; it last succeeded at %ss",
+            s->name, waited, cause, last);
+    }
     breach.advice = advice_for_standby(journal, s->app);
     if (breach.advice == NULL) {
         breach.advice = "If it needs longer, raise `settle`.";

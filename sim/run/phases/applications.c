@@ -61,12 +61,19 @@ static void await_recoveries(const struct phase_host *host)
     }
 }
 
-static void await_canaries(const struct phase_host *host, bool follows_final_outage)
+static bool has_final_outage(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->app_count; i++) {
+        if (s->apps[i].has_final_outage) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void await_canaries(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
-    if (applications_go_on(t)) {
-        canaries_begin_check(t, follows_final_outage);
-    }
     while (applications_go_on(t) && canaries_are_pending(t)) {
         wait_until(host, journal_now(t->journal) + LOOK_AGAIN_NS);
     }
@@ -91,13 +98,19 @@ void phase_finish_applications(const struct phase_host *host)
         wait_until(host, journal_observed_ns(journal) + wait_ns);
     }
     application_end(t);
+    if (applications_go_on(t)) {
+        canaries_begin_check(t, false);
+    }
     /* A final outage can break a service, but it can also wake one that the faults have broken. */
-    await_canaries(host, false);
+    if (journal->holding_checks.count > 0 && has_final_outage(t->s)) {
+        await_canaries(host);
+    }
     const size_t fault_count = journal->faults.count;
     await_recoveries(host);
-    if (journal->faults.count > fault_count) {
-        await_canaries(host, true);
+    if (applications_go_on(t) && journal->faults.count > fault_count) {
+        canaries_begin_check(t, true);
     }
+    await_canaries(host);
     wait_ns = applications_go_on(t) ? takeovers_await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_now(journal) + wait_ns);

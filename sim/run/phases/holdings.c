@@ -16,6 +16,7 @@
 #include "journal/shared_watches.h"
 #include "pb/rpc.pb-c.h"
 #include "phases/request.h"
+#include "timeline/canaries.h"
 #include "timeline/instances.h"
 
 #define LOOK_AGAIN_NS SEC_NS
@@ -314,6 +315,9 @@ static bool recheck(struct waiting *w)
 {
     const int64_t pause_ns = MAX(RECHECK_NS, 2 * longest_ttl(w, UINT64_MAX));
     w->steady_ns = journal_now(w->journal);
+    if (w->has_begun_outage) {
+        canaries_begin_check(w->t, true); /* which has to last for the same time */
+    }
     pass_time(w, MIN(pause_ns, w->limit_ns));
     journal_add_row(w->journal, ROW_PLAIN, "settle", "checks `holds` again");
     return await_all(w, journal_now(w->journal));

@@ -79,6 +79,27 @@ class Verdicts(Case):
         self.check(self.file(CUT, until="6s", more="probe: {put: 500ms}"), canary="etcdctl put a $$")
 
 
+class Confirmation(Case):
+    def clocked(self, condition, keys="", name="", code=0):
+        """The canary succeeds while the condition holds for the instance `i` and the second `t` of the timeline,
+        which begins at 00:00:20."""
+        canary = f"{name}bash -c 't=$((EPOCHSECONDS % 3600 - 20)) i=$QUORATE_INSTANCE; (({condition}))'"
+        file = self.file(keys=f"sparse-canary: true, {keys}", until="2s")
+        return self.said("run", file, "--app", "w=sleep 9999", "--canary", canary, "--blame=off", code=code)
+
+    def test_a_success_that_does_not_last_is_unmet(self):
+        for condition in "t < 20", "t < 6 || t % 22 < 2":
+            self.assertIn("does not keep succeeding", self.clocked(condition, code=UNMET))
+
+    def test_a_late_hiccup_starts_the_confirmation_again(self):
+        self.assertIn("w: 7 of 7 tries", self.clocked("1"))
+        self.assertRegex(self.clocked("t < 40 || t > 50"), r"w: 3\d of [34]\d tries")
+
+    def test_any_instance_may_take_over_but_one_has_to_serve(self):
+        self.assertRegex(self.clocked("t / 15 % 2 == i - 1", "instances: 2", "w.any="), r"w: \d of 1?\d tries")
+        self.assertIn("does not keep succeeding", self.clocked("t < 20 && i == 2", "instances: 2", "w.any=", code=UNMET))
+
+
 class Limits(Case):
     def test_failed_tries_count_as_unserved(self):
         file = self.file(CUT, until="30s", more=LIMIT)
@@ -93,8 +114,8 @@ class Limits(Case):
     def test_a_sparse_command_runs_seldom_and_still_finds_an_outage_above_the_limit(self):
         def tries(keys):
             return self.report(self.file(CUT, keys=keys, until="30s"), canary=COMMAND)["canaries"][0]["tries"]
-        self.assertLess(tries("sparse-canary: true"), 5)
-        self.assertGreater(tries(""), 12)
+        self.assertLess(tries("sparse-canary: true"), 10)
+        self.assertGreater(tries(""), 40)
         self.check(self.file(CUT, keys="sparse-canary: true", until="30s", more=LIMIT), "drowsy", COMMAND, code=UNMET)
 
     def test_the_outage_of_a_table_waits_for_the_first_success(self):
@@ -128,6 +149,8 @@ class Options(Case):
         for canary in "", ":0/a", ":65536", ":80/a b", ":x", "w=", "http://w:80/", "/health":
             self.assertIn("--canary", self.said("run", self.file(), *self.options("", canary), code=2))
         for words, text in ((["--canary", "w=true"], "twice"), (["--canary", "A=true"], "`env`"),
+                            (["--canary", "A=1 true"], "`env`"), (["--canary", "A=http://w true"], "`env`"),
+                            (["--canary", "w.1=:8080/"], "NAME.any="),
                             (["--on", "etcd"], "needs the simulator")):
             self.assertIn(text, self.said("run", self.file(), *self.options(""), *words, code=2))
         self.assertIn("keeps running", self.said("run", "test-suite", "--canary", HTTP, "--", "true", code=2))
@@ -138,6 +161,12 @@ class Options(Case):
         self.assertIn(f"--canary '{COMMAND}'", self.said("replay", "--db", "r.db", *options[:2], code=2))
         self.quorate("record", "t.yaml", *options, "-o", "r.yaml")
         self.assertIn("needs --canary", self.said("campaign", "r.yaml", "--seeds", "1..1", *options[:2], code=UNDECIDED))
+
+    def test_a_suite_refuses_a_switch(self):
+        for canary in True, False, "Yes", ["off"], {"w": True}:
+            test = {"scenarios": [self.file()], "app": ["w=sleep 9999"], "canary": canary}
+            self.write("quorate.yaml", json.dumps({"tests": {"w": test}}))
+            self.assertIn("`canary` is not a switch", self.said("test", code=2))
 
     def test_a_default_of_a_suite_is_only_for_the_tests_with_an_application(self):
         tests = {"w": {"scenarios": [self.file(CUT)], "app": [self.options("sulky")[1]]},

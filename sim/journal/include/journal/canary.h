@@ -31,6 +31,7 @@ struct canary_record {
     int64_t last_success_ns;  /* NEVER_NS: likewise */
     enum canary_state state;
     int64_t waited_ns; /* in that check */
+    int64_t missed_ns; /* for which it had to keep succeeding, if it began to and failed; else 0 */
     bool follows_final_outage;
     const char *tail; /* the last lines of the instance at the end of that check */
 };

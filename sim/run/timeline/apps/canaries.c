@@ -1,8 +1,8 @@
 /* Decides when a canary tries an instance, and records the tries.
  *
  * A command costs a process for each try. With `sparse-canary` it runs only where the verdict needs
- * it: until its first success, while a limit on `longest-unserved` applies, and after the faults.
- */
+ * it: until its first success, while a limit on `longest-unserved` applies, and a few times
+ * after the faults. */
 #include "timeline/canaries.h"
 
 #include "apps_impl.h"
@@ -11,14 +11,23 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "canary_client.h"
+#include "canary_rounds.h"
 #include "clients/clients_impl.h"
 #include "journal/canary.h"
+#include "journal/holdings.h"
 
 #define TICK_NS          (250 * MS_NS) /* tries begin at multiples of it */
 #define HTTP_PAUSE_NS    SEC_NS
 #define COMMAND_PAUSE_NS (2 * SEC_NS)
+#define STEADY_NS        MIN_NS
 #define NO_TRY_NS        INT64_MAX
 #define CHANGES_SHOWN    10 /* of one instance, without --verbose */
+
+/* The check after the faults at one instance, or with NAME.any at all of an application. */
+struct check {
+    struct canary_rounds rounds;
+    struct prober *server; /* is tried alone, because it has served last; may be NULL */
+};
 
 struct prober {
     struct canary_client client;
@@ -27,7 +36,8 @@ struct prober {
     int64_t watched_ns; /* when it first saw the instance run; NEVER_NS: not yet */
     size_t changes;     /* between success and failure */
     bool is_failing;
-    bool is_pending; /* in the check after the faults */
+    struct check *check; /* NULL: it is not in one */
+    bool has_failed_round;
 };
 
 struct canaries {
@@ -36,6 +46,7 @@ struct canaries {
     ARRAY(struct prober *) probers;
     struct engine_event tick;
     int64_t check_ns; /* when the check after the faults began; NEVER_NS: not yet */
+    bool follows_final_outage;
 };
 
 /* The pauses between tries ----------------------------------------------------------------------*/
@@ -82,23 +93,31 @@ static int64_t present_limit_ns(const struct journal *journal, const struct app_
     return limit_ns;
 }
 
+static bool is_sparse(const struct prober *p)
+{
+    return p->record->canary.port == 0 && p->client.instance->app->has_sparse_canary;
+}
+
+static int64_t usual_pause_ns(const struct prober *p)
+{
+    return p->record->canary.port == 0 ? COMMAND_PAUSE_NS : HTTP_PAUSE_NS;
+}
+
 /* Returns how long the prober waits after a try in the timeline. An outage above a limit always
  * meets a try, because the pause is at most half of the limit. */
 static int64_t timeline_pause_ns(const struct journal *journal, const struct prober *p)
 {
     const struct app_spec *app = p->client.instance->app;
-    const bool is_command = p->record->canary.port == 0;
-    const bool is_sparse = is_command && app->has_sparse_canary;
-    const int64_t usual_ns = is_command ? COMMAND_PAUSE_NS : HTTP_PAUSE_NS;
+    const int64_t usual_ns = usual_pause_ns(p);
     const int64_t limit_ns = present_limit_ns(journal, app);
-    int64_t pause_ns = is_sparse ? NO_TRY_NS : usual_ns;
+    int64_t pause_ns = is_sparse(p) ? NO_TRY_NS : usual_ns;
     if (limit_ns != INT64_MAX) {
         pause_ns =
             MIN(p->is_failing && p->record->successes > 0 ? usual_ns : pause_ns, limit_ns / 2);
     }
     if (p->record->successes == 0) {
         const int64_t age_ns = journal_now(journal) - p->watched_ns;
-        pause_ns = MIN(pause_ns, is_sparse ? MAX(age_ns / 3, SEC_NS) : age_ns / 8);
+        pause_ns = MIN(pause_ns, is_sparse(p) ? MAX(age_ns / 3, SEC_NS) : age_ns / 8);
     }
     return pause_ns;
 }
@@ -108,19 +127,25 @@ static int64_t check_limit_ns(const struct timeline *t)
     return MAX(RECOVERY_FURTHER_NS, t->s->settle_ns);
 }
 
-/* The pauses double, and the last try begins at its end. */
-static int64_t check_pause_ns(const struct canaries *all, const struct prober *p)
+/* Returns how long the canary has to keep succeeding, which is as long as `holds` has to last. */
+static int64_t steady_ns(const struct timeline *t, const struct app_spec *app)
 {
-    const int64_t waited_ns = p->idle_ns - all->check_ns;
-    const struct canary_record *record = p->record;
-    if (record->tries.count == 0 ||
-        record->tries.items[record->tries.count - 1].from_ns < all->check_ns) {
-        return 0;
+    int64_t longest_ns = STEADY_NS;
+    ARRAY_EACH (held, t->journal->holding_checks) {
+        if ((*held)->app == app) {
+            longest_ns = MAX(longest_ns, 2 * (*held)->status.ttl_ns);
+        }
     }
-    return MIN(MAX(waited_ns, SEC_NS), check_limit_ns(all->t) - waited_ns);
+    return MIN(longest_ns, check_limit_ns(t));
 }
 
 /* The check after the faults --------------------------------------------------------------------*/
+
+/* False while a step keeps the instance down or paused, and after it has exited for good. */
+static bool should_serve(const struct instance *instance)
+{
+    return instance_goes_on(instance) && !instance->paused;
+}
 
 static void cancel_try(struct prober *p)
 {
@@ -136,36 +161,65 @@ static void conclude(struct canaries *all, struct prober *p, enum canary_state s
     /* A member that has not recovered may be the one that the instance needs. */
     const bool is_excused = state == CANARY_FAILS && !all->t->journal->settle.done;
     cancel_try(p);
-    p->is_pending = false;
+    p->record->missed_ns =
+        p->check->rounds.has_relapsed ? steady_ns(all->t, p->client.instance->app) : 0;
+    p->check = NULL;
     p->record->state = is_excused ? CANARY_NO_CLUSTER : state;
     p->record->waited_ns = journal_now(all->t->journal) - all->check_ns;
     p->record->tail = app_process_tail(&p->client.instance->process);
 }
 
-static void take_result(struct canaries *all, struct prober *p, const struct canary_try *try)
+static void take_success(struct canaries *all, struct prober *p)
 {
-    if (try->failure != NULL) {
-        if (try->from_ns >= all->check_ns + check_limit_ns(all->t)) {
-            conclude(all, p, CANARY_FAILS);
+    struct check *check = p->check;
+    const bool is_last = canary_rounds_succeed(&check->rounds, journal_now(all->t->journal),
+                                               steady_ns(all->t, p->client.instance->app));
+    check->server = p;
+    ARRAY_EACH (item, all->probers) {
+        struct prober *each = *item;
+        if (each->check != check) {
+            continue;
         }
-        return;
+        each->has_failed_round = false;
+        if (is_last) {
+            conclude(all, each, each == p ? CANARY_SUCCEEDS : CANARY_NOT_NEEDED);
+        } else if (each != p) {
+            cancel_try(each);
+        }
     }
-    conclude(all, p, CANARY_SUCCEEDS);
-    ARRAY_EACH (other, all->probers) {
-        if (p->record->canary.is_of_any && (*other)->is_pending &&
-            (*other)->client.instance->app == p->client.instance->app) {
-            conclude(all, *other, CANARY_NOT_NEEDED);
+}
+
+/* Ends the round if it has failed at each instance that should serve. */
+static void take_failures(struct canaries *all, struct check *check)
+{
+    ARRAY_EACH (p, all->probers) {
+        if ((*p)->check == check && !(*p)->has_failed_round &&
+            should_serve((*p)->client.instance)) {
+            return;
         }
+    }
+    const bool is_last = canary_rounds_fail(&check->rounds, journal_now(all->t->journal));
+    ARRAY_EACH (item, all->probers) {
+        struct prober *p = *item;
+        if (p->check != check) {
+            continue;
+        }
+        if (is_last) {
+            conclude(all, p, p->has_failed_round ? CANARY_FAILS : CANARY_NOT_RUNNING);
+        }
+        p->has_failed_round = false;
+    }
+}
+
+/* Lets the other instances of the check have their tries. */
+static void pass_over(struct prober *p)
+{
+    if (p->check->server == p) {
+        p->check->server = NULL;
     }
 }
 
 /* Tries -----------------------------------------------------------------------------------------*/
-
-/* False while a step keeps the instance down or paused, and after it has exited for good. */
-static bool should_serve(const struct instance *instance)
-{
-    return instance_goes_on(instance) && !instance->paused;
-}
 
 static void note_change(struct journal *journal, struct prober *p, const char *failure)
 {
@@ -200,8 +254,11 @@ static void on_done(struct canary_client *client, const char *failure)
         record->first_success_ns = MIN(record->first_success_ns, try->to_ns);
         record->last_success_ns = try->to_ns;
     }
-    if (p->is_pending) {
-        take_result(t->canaries, p, try);
+    if (p->check != NULL && failure == NULL) {
+        take_success(t->canaries, p);
+    } else if (p->check != NULL) {
+        p->has_failed_round = true;
+        pass_over(p);
     }
 }
 
@@ -214,19 +271,21 @@ static bool is_due(const struct prober *p, int64_t pause_ns, int64_t now_ns)
     if (last == NULL || last->to_ns != p->idle_ns) {
         return true;
     }
-    return now_ns + TICK_NS - (p->is_pending ? last->to_ns + TICK_NS : last->from_ns) > pause_ns;
+    return now_ns + TICK_NS - last->from_ns > pause_ns;
 }
 
-static void look_at(struct canaries *all, struct prober *p)
+static void begin_try(struct journal *journal, struct prober *p)
 {
-    struct journal *journal = all->t->journal;
-    const struct instance *instance = p->client.instance;
+    *PUSH(journal, p->record->tries) =
+        (struct canary_try){p->idle_ns, journal_now(journal), INT64_MAX, NULL};
+    canary_client_start(&p->client);
+}
+
+static void look_in_timeline(struct journal *journal, struct prober *p)
+{
     const int64_t now_ns = journal_now(journal);
-    if (!should_serve(instance)) {
+    if (!should_serve(p->client.instance)) {
         cancel_try(p);
-        if (p->is_pending && !instance->starts_again && !engine_is_set(&instance->due)) {
-            conclude(all, p, CANARY_NOT_RUNNING);
-        }
         return;
     }
     if (p->client.is_open) {
@@ -234,12 +293,32 @@ static void look_at(struct canaries *all, struct prober *p)
     }
     p->watched_ns = p->watched_ns != NEVER_NS ? p->watched_ns : now_ns;
     p->idle_ns = p->idle_ns != NEVER_NS ? p->idle_ns : now_ns;
-    const int64_t pause_ns = p->is_pending ? check_pause_ns(all, p) : timeline_pause_ns(journal, p);
+    const int64_t pause_ns = timeline_pause_ns(journal, p);
     if (pause_ns == NO_TRY_NS) {
         p->idle_ns = NEVER_NS;
     } else if (is_due(p, pause_ns, now_ns)) {
-        *PUSH(journal, p->record->tries) = (struct canary_try){p->idle_ns, now_ns, INT64_MAX, NULL};
-        canary_client_start(&p->client);
+        begin_try(journal, p);
+    }
+}
+
+static void look_in_check(struct canaries *all, struct prober *p)
+{
+    const struct instance *instance = p->client.instance;
+    const int64_t now_ns = journal_now(all->t->journal);
+    struct check *check = p->check;
+    if (!should_serve(instance)) {
+        cancel_try(p);
+        pass_over(p);
+        if (!instance->starts_again && !engine_is_set(&instance->due)) {
+            conclude(all, p, CANARY_NOT_RUNNING);
+        }
+    } else if (p->has_failed_round) {
+        take_failures(all, check);
+    } else if (!p->client.is_open && (check->server == NULL || check->server == p)) {
+        p->idle_ns = p->idle_ns != NEVER_NS ? p->idle_ns : now_ns;
+        if (now_ns >= check->rounds.due_ns) {
+            begin_try(all->t->journal, p);
+        }
     }
 }
 
@@ -252,8 +331,10 @@ static void on_tick(struct engine_event *event)
         return;
     }
     ARRAY_EACH (p, all->probers) {
-        if (!is_checking || (*p)->is_pending) {
-            look_at(all, *p);
+        if (!is_checking) {
+            look_in_timeline(t->journal, *p);
+        } else if ((*p)->check != NULL) {
+            look_in_check(all, *p);
         }
     }
     engine_set(t->engine, event, journal_now(t->journal) + TICK_NS);
@@ -321,17 +402,36 @@ static bool has_passed(const struct canary_record *record)
     return record->state == CANARY_SUCCEEDS || record->state == CANARY_NOT_NEEDED;
 }
 
+static struct check *check_for(struct canaries *all, const struct prober *p)
+{
+    ARRAY_EACH (other, all->probers) {
+        if (p->record->canary.is_of_any && (*other)->check != NULL &&
+            (*other)->client.instance->app == p->client.instance->app) {
+            return (*other)->check;
+        }
+    }
+    struct check *check = mem_alloc(all->t->mem, sizeof(*check));
+    *check = (struct check){.rounds = {.due_ns = all->check_ns,
+                                       .limit_ns = all->check_ns + check_limit_ns(all->t),
+                                       .pause_ns = usual_pause_ns(p),
+                                       .is_sparse = is_sparse(p),
+                                       .since_ns = all->check_ns}};
+    return check;
+}
+
 void canaries_begin_check(struct timeline *t, bool follows_final_outage)
 {
     struct canaries *all = t->canaries;
-    if (all == NULL || !cluster_may_serve_instances(t)) {
+    if (all == NULL || all->follows_final_outage || !cluster_may_serve_instances(t)) {
         return;
     }
     all->check_ns = journal_now(t->journal);
+    all->follows_final_outage = follows_final_outage;
     ARRAY_EACH (item, all->probers) {
         struct prober *p = *item;
-        p->is_pending = !follows_final_outage || has_passed(p->record);
-        if (p->is_pending) {
+        if (!follows_final_outage || has_passed(p->record)) {
+            p->check = check_for(all, p);
+            p->has_failed_round = false;
             p->record->state = CANARY_NO_CLUSTER;
             p->record->follows_final_outage = follows_final_outage;
         }
@@ -345,7 +445,7 @@ void canaries_begin_check(struct timeline *t, bool follows_final_outage)
 bool canaries_are_pending(const struct timeline *t)
 {
     for (size_t i = 0; t->canaries != NULL && i < t->canaries->probers.count; i++) {
-        if (t->canaries->probers.items[i]->is_pending) {
+        if (t->canaries->probers.items[i]->check != NULL) {
             return true;
         }
     }

@@ -13,7 +13,7 @@ void canaries_begin(struct timeline *t);
 void canaries_end(struct timeline *t);
 
 /* Begins the check after the faults. After a final outage, only the canaries that have passed the
- * first check are tried again. */
+ * first check are tried again, and a second call does nothing. */
 void canaries_begin_check(struct timeline *t, bool follows_final_outage);
 /* True until each record has the result of that check. */
 bool canaries_are_pending(const struct timeline *t);

@@ -191,7 +191,7 @@ static const struct key_rule app_keys[] = {
      "Regexes that each instance's output must match after the cluster has recovered"},
     {"recovery-check", IN(struct app_spec, checks_recovery), "bool",
      "Requires an instance that a fault has cut off to be served or to hold a watch again, unless "
-     "`finally` or --canary checks it; default: true"},
+     "`finally` checks it; default: true"},
     {"history", IN(struct app_spec, history), "bool",
      "Requires the application to record its calls in QUORATE_HISTORY; default: false"},
     {"endpoints", read_later, "texts | {texts}",

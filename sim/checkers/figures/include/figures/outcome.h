@@ -39,7 +39,7 @@ enum grade {
     X(WAS_FULL, "no_space_ns", DEGRADED, "the database was out of space for @")               \
     X(OUTAGE, "outage_ns", DEGRADED, "an outage of @")                                        \
     X(APP_UNSERVED, "app_unserved_ns", DEGRADED, "an application was not served for @")       \
-    X(APP_WATCH_LAG, "app_watch_lag_ns", DEGRADED, "an application's watch was @ behind")     \
+    X(APP_WATCH_LAG, "app_watch_lag_ns", DEGRADED, "an application's watch was stale for @")  \
     X(APP_FAILED_CALLS, "app_failed_calls", DEGRADED, "# call~ of an application failed")     \
     X(FAILED_REQUESTS, "failed_ppm", DEGRADED, "% of a group's requests failed")              \
     X(STALE_WATCH, "stale_watch_ns", DEGRADED, "a watcher was @ behind")                      \

@@ -483,7 +483,8 @@ class Coverage(Case):
         rows = set(re.findall(r"\[ACTION_(\w+)\] =", (ROOT / "sim/scenario/steps/action_table.c").read_text()))
         # applications/runbook_table.py has what a script sees of RUNBOOK, backups.py of BACKUP, and call_faults.py
         # of CALL.
-        self.assertEqual({effect.row for effect in EFFECTS}, rows - {"WAIT", "CTL", "EXIT", "RUNBOOK", "BACKUP", "CALL", "UPGRADE"})
+        self.assertEqual({effect.row for effect in EFFECTS},
+                         rows - {"WAIT", "CTL", "CTL_VIA", "EXIT", "RUNBOOK", "BACKUP", "CALL", "UPGRADE"})
 
     def test_each_key_of_a_fault_has_a_case(self):
         steps = " ".join([step for effect in EFFECTS for step in steps_of(effect)] + [end[0] for end in ENDS])

@@ -38,6 +38,7 @@ BUILT_IN = [(THREE, steps) for steps in (
     "{crash: n3}, {start: {member: n3, address: 10.0.1.3}, expect: {exit: 1, log: error, within: 1s}}",
     "{restart: n3, expect: {log: {etcd: starting, quorated: election}, within: 1s}}",
     "{exit: n3, within: 1s}",
+    "{ctl-via: [n1, n2], for: 1s}, {ctl-via: none, for: 1s}, {partition: n1 -> n2, for: 1s, survives-heal: true}",
     "{crash: {member: n2, call: 10}}, {crash: {member: n3, probe: raft.step_down}}, {crash: {member: n3, sync: 2, file: wal}}",
     "{partition: {isolate: n3}, keep: clients, as: cut}, {heal: cut}, {partition: {bridge: n1}}, {partition: {ring: all}}, "
     "{partition: [[n1], [n2, n3]]}, {partition: n1 -> n2}, {heal: }",
@@ -71,7 +72,7 @@ OF_RUNBOOK = [("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db, use
 OF_CHART = [("members: [etcd-0]\nboot: quick\npods: {}\n", "{upgrade: chart}")]
 AT_CALLS = [("members: [n1]\napps: {w: {}}\nuntil: 3s\n",
              "{lose-request: {from: w, method: Put, key: a}}, "
-             "{lose-request: {method: Txn, operation: delete}}, "
+             "{lose-request: {method: Txn, operation: delete}}, {lose-response: {method: Txn, succeeded: true}}, "
              "{lose-response: {prefix: a, nth: 2, within: 1s}}, "
              "{delay-request: {method: [Put, Txn]}, for: 100ms}, {delay-response: {}, for: 100ms}, "
              "{when: 'served(w, Put, \"a\", 2)', within: 1s}")]

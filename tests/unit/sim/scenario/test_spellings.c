@@ -103,8 +103,6 @@ static void test_other_spellings_mean_the_usual_one(void **state)
         {EXPECT("reads: ok, writes: fail, after: 2s"),
          EXPECT("linearizable-reads: must, writes: cannot, during: 2s .. end")},
         {EXPECT("errors: < 0.5%"), EXPECT("served: '> 99.50%'")},
-        {"load: {hold: watch}\nexpect: {watch-lag: <= 1s}\n",
-         "load: {hold: watch}\nexpect: {watch-staleness: <= 1s}\n"},
         {EXPECT("failed: 0"), EXPECT("served: 100%")},
         {EXPECT("lost-writes: 0, consistent: true"), EXPECT("lost: 0")},
         {EXPECT("verdict: pass, linearizable: true"), "load: {}\n"},

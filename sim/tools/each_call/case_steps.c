@@ -52,6 +52,7 @@ static const char *const script_names[SCRIPTS] = {[SCRIPT_NONE] = "nothing",
                                                   [SCRIPT_BREAK_TWICE] = "break-twice",
                                                   [SCRIPT_COMPACT] = "compact",
                                                   [SCRIPT_MEMBER_LAGS] = "lags",
+                                                  [SCRIPT_MINORITY] = "minority",
                                                   [SCRIPT_MEMBER_REPLACED] = "replaced",
                                                   [SCRIPT_MEMBERS_CRASH] = "members-crash",
                                                   [SCRIPT_LEAD_RETURNS] = "returns"};
@@ -70,6 +71,12 @@ int64_t case_downtime_ns(const struct call_table *table, const struct call_case 
     return c->row != NULL && c->row->method == METHOD_WATCH ? table->outage_ns : SEC_NS;
 }
 
+/* The majority may first have to elect a leader, and a successor needs time to act. */
+static int64_t minority_ns(const struct call_table *table)
+{
+    return table->outage_ns + 2 * ELECTION_NS;
+}
+
 /* A new leader gives each lease its whole TTL again. */
 int64_t case_length_ns(const struct call_table *table, const struct call_case *c)
 {
@@ -86,6 +93,7 @@ int64_t case_length_ns(const struct call_table *table, const struct call_case *c
     case SCRIPT_COMPACT: return BREAK_NS;
     case SCRIPT_BREAK_TWICE: return LONG_BREAK_NS + NEXT_EVENT_NS;
     case SCRIPT_MEMBER_LAGS: return LAG_NS + table->ttl_ns;
+    case SCRIPT_MINORITY: return minority_ns(table);
     case SCRIPT_MEMBER_REPLACED: return MAX(REPLACE_NS, ELECTION_NS + table->ttl_ns);
     case SCRIPT_LEAD_RETURNS: return 2 * table->outage_ns + STANDBY_NS;
     default: return c->delay_ns;
@@ -265,6 +273,16 @@ static void add_lag(struct writer *w)
     add_step(w, "after: table-lag.end, link: \"${who} <-> other-members\", reset: true");
 }
 
+static void add_minority(struct writer *w)
+{
+    const int64_t length_ns = minority_ns(w->table);
+    add_step(w, "%s, partition: [\"${who}\", \"${others}\"], for: %s, as: table-split",
+             hold_commands(w, false, ELECTION_NS), time_of(w, length_ns));
+    add_step(w, "after: table-held, ctl-via: \"${others}\", for: %s",
+             time_of(w, length_ns + ELECTION_NS));
+    add_step(w, "after: table-split.end, link: \"${who} <-> ${others}\", reset: true");
+}
+
 static void add_replacement(struct writer *w)
 {
     add_step(w, "%s, power-off: \"${who}\"", hold_commands(w, false, REPLACE_NS));
@@ -299,6 +317,7 @@ static void add_script(struct writer *w, const struct scenario *s, enum script s
     case SCRIPT_BREAK_TWICE:
     case SCRIPT_COMPACT: add_break(w, script); break;
     case SCRIPT_MEMBER_LAGS: add_lag(w); break;
+    case SCRIPT_MINORITY: add_minority(w); break;
     case SCRIPT_MEMBER_REPLACED: add_replacement(w); break;
     case SCRIPT_MEMBERS_CRASH:
         add_step(w, "%s, crash: all, for: %s", hold_commands(w, false, outage_ns + ELECTION_NS),

@@ -2,11 +2,12 @@
 #include "base/macros.h"
 #include "impl.h"
 
-#define LATE_MIN_NS  (35 * SEC_NS) /* more than the usual timeouts of clients */
-#define LATE_PAST_NS (5 * SEC_NS)
-#define NO_LEASE_NS  (5 * SEC_NS) /* in place of the TTL, for a program without leases */
-#define WITHIN_NS    (200 * MS_NS)
-#define MOMENT_NS    MS_NS /* for a step that only has to find its call */
+#define LATE_MIN_NS      (35 * SEC_NS) /* more than the usual timeouts of clients */
+#define LATE_PAST_NS     (5 * SEC_NS)
+#define NO_LEASE_NS      (5 * SEC_NS) /* in place of the TTL, for a program without leases */
+#define USUAL_TIMEOUT_NS (5 * SEC_NS) /* for a client that has made no call in the outage */
+#define WITHIN_NS        (200 * MS_NS)
+#define MOMENT_NS        MS_NS /* for a step that only has to find its call */
 /* A request waits until the members have noticed that they lack a leader, or have the alarm. */
 #define NO_LEADER_NS (2750 * MS_NS)
 #define NO_SPACE_NS  (400 * MS_NS)
@@ -193,14 +194,23 @@ static int64_t lease_left_ns(const struct call_table *table, const struct call_r
     return row->lease.left_ns > 0 ? row->lease.left_ns : lease_ttl_ns(table, row);
 }
 
-/* A client can only trust a response that it still waits for. */
-static int64_t slow_response_ns(const struct call_table *table, const struct call_row *row,
-                                int64_t lease_ns)
+/* Returns a delay within the lease, after which the client still waits for the response. */
+static int64_t awaited_ns(const struct call_table *table, const struct call_row *row,
+                          int64_t lease_ns)
 {
     const struct patience *patience = patience_of(table, row);
     const int64_t own_ns = patience->of_method_ns[row->method];
     const int64_t patience_ns = own_ns != 0 ? own_ns : patience->longest_ns;
     return just_within(patience_ns > 0 ? MIN(lease_ns, patience_ns) : lease_ns);
+}
+
+/* A read that arrives after its client has given up changes nothing. */
+static int64_t slow_read_ns(const struct call_table *table, const struct call_row *row)
+{
+    const struct patience *patience = patience_of(table, row);
+    const bool is_known = patience->of_method_ns[row->method] != 0 || patience->longest_ns != 0;
+    const int64_t lease_ns = lease_left_ns(table, row);
+    return awaited_ns(table, row, is_known ? lease_ns : MIN(lease_ns, USUAL_TIMEOUT_NS));
 }
 
 int64_t column_delay_ns(const struct call_table *table, const struct call_row *row,
@@ -210,10 +220,12 @@ int64_t column_delay_ns(const struct call_table *table, const struct call_row *r
     /* A grant or a renewal begins the lease anew. */
     const bool renews = row->method == METHOD_LEASE_GRANT || row->method == METHOD_LEASE_KEEP_ALIVE;
     switch (column) {
-    case COLUMN_SLOW_REQUEST: return just_within(lease_left_ns(table, row));
+    case COLUMN_SLOW_REQUEST:
+        return renews || row_changes_keys(row) ? just_within(lease_left_ns(table, row))
+                                               : slow_read_ns(table, row);
     case COLUMN_SLOW_RESPONSE:
-        return slow_response_ns(table, row,
-                                renews ? lease_ttl_ns(table, row) : lease_left_ns(table, row));
+        return awaited_ns(table, row,
+                          renews ? lease_ttl_ns(table, row) : lease_left_ns(table, row));
     case COLUMN_LATE_REQUEST:
     case COLUMN_LATE_RESPONSE:
         return MAX(LATE_MIN_NS, MAX(table->ttl_ns, patience_ns) + LATE_PAST_NS);
@@ -221,7 +233,7 @@ int64_t column_delay_ns(const struct call_table *table, const struct call_row *r
     case COLUMN_PAUSE:
     case COLUMN_CUT_OFF: return MOMENT_NS;
     case COLUMN_OUTLIVES: return table->outage_ns + LATE_PAST_NS;
-    case COLUMN_LAST_RENEWAL: return slow_response_ns(table, row, lease_left_ns(table, row) / 2);
+    case COLUMN_LAST_RENEWAL: return awaited_ns(table, row, lease_left_ns(table, row) / 2);
     case COLUMN_NO_LEADER: return NO_LEADER_NS;
     case COLUMN_NO_SPACE: return NO_SPACE_NS;
     case COLUMN_BREAK_WATCH:

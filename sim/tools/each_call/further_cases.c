@@ -7,7 +7,8 @@
 #include "scenario/command.h"
 #include "scenario/tree.h"
 
-#define HOST_BYTES_MAX 48 /* in the name of a case */
+#define MINORITY_INSTANCES_MAX UINT64_C(5) /* of an application; each has a case for each voter */
+#define HOST_BYTES_MAX         48          /* in the name of a case */
 
 uint64_t first_voters(const struct scenario *s)
 {
@@ -205,6 +206,30 @@ static void add_returns(struct call_table *table, struct text_list selection,
     }
 }
 
+/* The instance then gets only stale responses, while the others can take over. */
+static void add_minorities(struct call_table *table, struct text_list selection,
+                           const struct app_spec *app)
+{
+    const uint64_t voters = first_voters(table->s);
+    for (size_t i = app->first; i < app->first + MIN(app->running, MINORITY_INSTANCES_MAX); i++) {
+        const char *instance = table->s->instances[i].name;
+        for (uint64_t rest = voters; rest != 0; rest &= rest - 1) {
+            const size_t index = (size_t)__builtin_ctzll(rest);
+            const char *member = table->s->members[index].name;
+            const char *both = text_printf(table->mem, "%s-with-%s", instance, member);
+            add_case(
+                table, selection,
+                (struct call_case){
+                    .name = name_of(table, both, i * SCENARIO_MEMBERS_MAX + index + 1, "minority"),
+                    .script = SCRIPT_MINORITY,
+                    .title =
+                        text_printf(table->mem, "%s and %s are cut off together", instance, member),
+                    .who = text_printf(table->mem, "%s, %s", member, instance),
+                    .others = members_text(table, voters & ~bit(index))});
+        }
+    }
+}
+
 void further_cases_choose(struct call_table *table, struct text_list selection)
 {
     const struct scenario *s = table->s;
@@ -222,8 +247,12 @@ void further_cases_choose(struct call_table *table, struct text_list selection)
     for (size_t i = 0; i < s->app_count; i++) {
         const struct app_spec *app = &s->apps[i];
         const bool may_elect = app_has_roles(app) || (app->count > 1 && table->ttl_ns > 0);
-        if (may_elect && (table->callers & app_instances(app)) != 0) {
-            add_returns(table, selection, app);
+        if (!may_elect || (table->callers & app_instances(app)) == 0) {
+            continue;
+        }
+        add_returns(table, selection, app);
+        if (__builtin_popcountll(voters) >= 3) {
+            add_minorities(table, selection, app);
         }
     }
 }

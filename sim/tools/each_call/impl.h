@@ -69,6 +69,7 @@ enum script {
     SCRIPT_COMPACT,
     /* These need no call. */
     SCRIPT_MEMBER_LAGS,
+    SCRIPT_MINORITY,
     SCRIPT_MEMBER_REPLACED,
     SCRIPT_MEMBERS_CRASH,
     SCRIPT_LEAD_RETURNS,
@@ -119,7 +120,7 @@ struct call_case {
     enum call_column column;    /* with a row */
     enum script script;
     const char *title;  /* of a further case, in words */
-    const char *who;    /* the member or instance of its script; NULL: it has none */
+    const char *who;    /* the members and instances of its script; NULL: it has none */
     const char *others; /* those besides it */
     int64_t delay_ns;   /* of its call */
     /* The worst result of its seeds. */

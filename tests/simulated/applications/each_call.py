@@ -189,9 +189,9 @@ class Faults(Case):
             etcdctl put short 1 --lease=$short""" + SLEEP)
         self.listed(self.file(), "sh w.sh")
         cases = self.read("quorate-calls/s.cases.yaml")
-        for name, seconds in {"Put-long-slow-request": 60, "Range-short-slow-request": 20,
+        for name, seconds in {"Put-long-slow-request": 60, "Range-short-slow-response": 20,
                               "Txn-put-txn-slow-request": 60, "LeaseKeepAlive-slow-request": 60,
-                              "Range-long-slow-request": 60, "Put-short-slow-request": 20,
+                              "Range-long-slow-response": 60, "Put-short-slow-request": 20,
                               "Put-short-slow-response": 20, "Put-short-late-request": 65}.items():
             delay = re.search(rf"(?s)    start-{name}:.*?delay: (?:(\d+)m)?([\d.]+)s", cases)
             self.assertAlmostEqual(60 * int(delay[1] or 0) + float(delay[2]), seconds - 0.5, delta=0.5, msg=name)

@@ -127,6 +127,21 @@ class Members(Case):
             [ $n -lt ${seen:-0} ] && echo BAD; seen=$n; done"""
         self.finds("n3-lags", file, script)
 
+    def test_an_instance_in_a_minority_reads_that_it_still_leads(self):
+        script = TAKE + """until take; [ $won ]; do sleep 1; done; echo leading
+            while sleep 1; do ctl lease keep-alive --once $id >/dev/null && continue
+                [ $1 ] && [ "$(ctl get /lock --consistency=s --print-value-only)" = $id ] || break; done; echo following"""
+        file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}", members=3)
+        self.write("w.sh", "sleep 0.$QUORATE_INSTANCE; export ETCDCTL_ENDPOINTS=10.0.0.$QUORATE_INSTANCE:2379" + script + SLEEP)
+        self.names(file, "sh w.sh")
+        self.run_case("w-1-with-n1-minority", "sh w.sh")
+        self.assertIn("led at the same time", self.run_case("w-1-with-n1-minority", "sh w.sh broken", "--blame=off", code=UNMET))
+
+    def test_a_slow_read_arrives_before_its_client_gives_up(self):
+        self.write("w.sh", TAKE + "ctl lease grant 30; while sleep 3; do ctl get a; done")
+        self.names(self.file(), "sh w.sh")
+        self.assertRegex(self.read("quorate-calls/s.cases.yaml"), r"steady-Range-a-slow-request:\n.*delay: 1\.8s")
+
     def test_a_program_has_to_survive_the_replacement_of_any_of_its_endpoints(self):
         script = """[ $1 ] && export ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS%%,*}
             while sleep 9; do quoratectl get a && echo served; done"""

@@ -84,10 +84,10 @@ class Findings(Case):
     def test_the_output_names_one_case_for_a_failure_that_several_have(self):
         command = GRANT + "etcdctl put /w up --lease=$id; etcdctl lease keep-alive $id" + SLEEP
         said = self.quorate("campaign", self.file("w: {holds: {leased: /w}}"), "--each-call", "--app", f"w={command}",
-                            code=UNMET)
+                            "--rows", "start Put", code=UNMET)
         self.assertIn("\nNOT TESTED  a part of s\n", said)
         shown = re.search(r"\nNEW  unmet in s\.(\S+); also in ", said)[1]
-        self.assertEqual(re.findall(r"--case (\S+)", said), [shown])
+        self.assertEqual(re.findall(r"--case (\S+)", said), [shown, "outage"])  # that one has lost what it held
         self.assertIn(" cause: ", said)
         self.assertRegex(self.read("quorate-calls/s.html"), f"shrink: .*--case {shown} ")
         self.assertIn("<title>s, with a fault at each call, failed: w.1 ", self.read("quorate-calls/s.html"))

@@ -580,7 +580,6 @@ bool scenario_draws_kind(const struct scenario *s, enum nemesis_kind kind,
 {
     const struct nemesis_spec *spec = &s->nemesis[kind];
     const bool kills = kind == NEMESIS_CRASH || kind == NEMESIS_POWER_OFF;
-    return spec->mean_ns != 0 &&
-           (!kills || !spec->spares_members ||
-            (spec->instances & scenario_killable_instances(s, options)) != 0);
+    return spec->mean_ns != 0 && (!kills || !spec->spares_members ||
+                                  (spec->instances & scenario_killable_instances(s, options)) != 0);
 }

@@ -69,7 +69,8 @@ static void test_a_forbidden_line_fails_the_run_whenever_it_comes(void **state)
     assert_job("echo not STALE", 0, "verdict: pass");
     assert_job("echo Traceback; echo its cause; sleep 9", 7, "    its cause\n");
     assert_says("application/never/job/Traceback\n");
-    assert_job("trap 'printf STALE >&2; exit 0' TERM; sleep 99", 7, "application/never/job/STALE\n");
+    assert_job("trap 'printf STALE >&2; exit 0' TERM; sleep 99", 7,
+               "application/never/job/STALE\n");
     assert_job("seq 11000; printf '%9000s\\0Traceback' x", 7, "application/never/job/Traceback\n");
     BROKEN(RULE_APPLICATION_NEVER);
 }

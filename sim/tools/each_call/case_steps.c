@@ -353,7 +353,7 @@ void case_steps_write(const struct call_table *table, const struct scenario *s, 
         if (c->row != NULL) {
             w.has_fault[case_fault(c)] = true;
         }
-        if (case_breaks_idle_watch(c)) {
+        if (c->row != NULL && case_breaks_idle_watch(c)) {
             w.has_idle_watch[c->script] = true;
             w.has_rewritten_key[c->script] |= c->row->watch.rewritten_key != NULL;
         }

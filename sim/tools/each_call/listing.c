@@ -160,6 +160,7 @@ static void add_found(struct listing *l, const struct found *found)
 {
     const uint64_t key = hash_text(found->row.sender, found->kind);
     const size_t place = (uintptr_t)map_get(&l->places, key);
+    l->table->callers |= app_instances(found->row.app);
     if (place == 0 && l->counts[found->row.priority] == ROWS_MAX) {
         l->table->has_unlisted_calls = true;
     } else if (place == 0) {
@@ -280,7 +281,6 @@ static void add_row(const struct listing *l, const struct found *found)
         plan_break(l, found, &row);
     }
     *ARRAY_PUSH(table->mem, table->listed) = row;
-    table->callers |= app_instances(row.app);
 }
 
 static int compare_found(const void *a, const void *b, void *ctx)

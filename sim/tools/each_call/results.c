@@ -68,19 +68,23 @@ const char *description_other_hit(const struct call_table *table, const struct c
 void case_describe_run(const struct run *run, struct buf *out)
 {
     const struct journal *journal = run_journal(run);
-    const struct call_hit *hit = NULL;
+    struct call_hit hit = {0};
+    bool has_fault = false;
     uint32_t restarts = 0;
     bool broke_once = false;
     for (size_t i = 0; i < journal->s->step_count; i++) {
         broke_once |= is_same_text(journal->s->steps[i].label, SECOND_LABEL) &&
                       journal->steps[i].call.count == 0;
-        hit = is_same_text(journal->s->steps[i].label, FAULT_LABEL) ? &journal->steps[i].call : hit;
+        if (is_same_text(journal->s->steps[i].label, FAULT_LABEL)) {
+            has_fault = true;
+            hit = journal->steps[i].call;
+        }
     }
     for (size_t i = 0; i < journal->instance_count; i++) {
         restarts += journal->instances[i].restarts_during_start;
     }
-    const enum miss miss = hit != NULL && hit->count == 0 ? MISS_CALL : MISS_NONE;
-    struct slice keys = slice_str(hit != NULL && hit->count > 0 ? hit->main_keys : "");
+    const enum miss miss = has_fault && hit.count == 0 ? MISS_CALL : MISS_NONE;
+    struct slice keys = slice_str(hit.count > 0 ? hit.main_keys : "");
     buf_add_u8(out, outage_has_missed(journal) ? MISS_OUTAGE : miss);
     buf_add_u32(out, restarts);
     buf_add_u8(out, broke_once);

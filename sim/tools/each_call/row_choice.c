@@ -134,7 +134,7 @@ static void add_parts(const struct choice *c, struct group whole, struct groups 
         const char *key = or_empty(first->key);
         const char *slash = key[whole.common] != '\0' ? strchr(key + whole.common + 1, '/') : NULL;
         const size_t common = slash != NULL ? (size_t)(slash - key) + 1 : 0;
-        const size_t compared = slash != NULL ? common : strlen(key) + 1;
+        const size_t compared = slash != NULL ? common : CALL_PATTERN_BYTES_MAX;
         while (to < whole.to && compare_kinds(first, c->sorted.items[to]) == 0 &&
                strncmp(key, or_empty(c->sorted.items[to]->key), compared) == 0) {
             to++;

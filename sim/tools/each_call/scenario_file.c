@@ -79,7 +79,7 @@ static void add_call_values(struct writer *w, const struct call_case *c)
                                                  [STAGE_TAKEOVER] = OUTAGE_LABEL,
                                                  [STAGE_RECOVERY] = HEALED_LABEL};
     const struct call_row *row = c->row;
-    const bool is_idle = case_breaks_idle_watch(c);
+    const bool is_idle = row != NULL && case_breaks_idle_watch(c);
     const char *key = is_idle ? row->watch.rewritten_key : NULL;
     add_value(w, "fault", row != NULL ? call_fault_keys[case_fault(c)] : "none");
     add_value(w, "call", row != NULL ? call_of(w, c) : "none");

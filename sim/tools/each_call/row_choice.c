@@ -298,12 +298,10 @@ static void note_limits(const struct choice *c, size_t limit, size_t extra_rows,
         shared += c->is_shared[i];
     }
     if (shared > 0) {
-        text_list_add(&table->notes,
-                      text_printf(table->mem,
-                                  "%zu calls get no faults of their own, because a similar one "
-                                  "stands for each. To test some of them, select them with --rows.",
-                                  shared),
-                      table->mem);
+        buf_printf(&text,
+                   "%zu calls get no faults of their own, because each shares the row of a similar "
+                   "one; --rows selects them. ",
+                   shared);
     }
     if (c->groups.list.count > limit) {
         buf_printf(&text, "The table has %zu of the %zu distinct calls, which is its limit. ",

@@ -196,6 +196,11 @@ class Choice(Case):
                          ["no-faults", "outage", "members-crash"])
         self.assertEqual(self.rows(command, "--rows", "gone", code=UNDECIDED), [])
 
+    def test_calls_that_share_a_row_keep_the_table_from_passing_until_that_is_accepted(self):
+        command = "for a in g h i j k l; do for b in m n o p q r s; do quoratectl put /app/$a$b 1; done; done"
+        self.assertEqual(self.rows(command, code=UNDECIDED), [("Put", "/app/gm", 41)])
+        self.rows(command, "--max-calls", 40)
+
     def test_keys_in_any_script_have_rows_that_line_up(self):
         keys = ["/menu/café", "/menu/crème", "/菜单/茶", "/菜单/" + "咖啡" * 15]
         self.write("w.sh", f"""echo up; for key in {' '.join(keys)}; do until quoratectl put $key 1; do

@@ -1,6 +1,5 @@
 """ss, lsof and /proc/net show a program's sockets as they do on Linux: socket_lists.py QUORATE [TEST]."""
 import re
-import subprocess
 import unittest
 
 from runs import Case
@@ -54,8 +53,9 @@ show("net/unix", [row for row in map(str.split, open("/proc/net/unix")) if row[6
 class SocketLists(Case):
     def test_the_lists_equal_those_of_linux(self):
         (self.dir / "lists.py").write_text(PROGRAM)
-        on_linux = subprocess.run(["/usr/bin/python3", "-IS", "lists.py"], cwd=self.dir, check=True, text=True,
-                                  capture_output=True).stdout.splitlines()
+        # Linux also lists the sockets of other programs, and can repeat or omit a line while those change.
+        alone = ["unshare", "--net", "--map-current-user", "--keep-caps", "sh", "-c"]
+        on_linux = self.execute([*alone, "ip link set lo up && exec /usr/bin/python3 -IS lists.py"]).splitlines()
         self.assertEqual(len(on_linux), 14, on_linux)
         said = self.quorate("run", self.scenario("w: {exit: 0}", members="[]"), "--trace",
                             "--app", "w=cd; /usr/bin/python3 -IS $OLDPWD/lists.py")

@@ -156,7 +156,9 @@ class Members(Case):
                          "ctl: auth enable", "at: 13s, ctl: put a seen --user=root:pw", "at: 14s, heal: ",
                          "at: 14s, when: 'printed(w, \"seen\")', within: 9s", "ctl: get n2 --user=root:pw", members=3)
         self.write(file, self.read(file).replace("until: 5s", "until: 30s"))
-        command = "echo up; sleep 1; until quoratectl --user=root:pw put b 1; do sleep 1; done; while sleep 2; do quoratectl --user=root:pw get a; done"
+        # It reads from n3, because a member that is picked at random may be the lagging one for the whole 9s.
+        command = """echo up; sleep 1; until quoratectl --user=root:pw put b 1; do sleep 1; done
+            while sleep 2; do ETCDCTL_ENDPOINTS=10.0.0.3:2379 quoratectl --user=root:pw get a; done"""
         self.assertEqual([name for name in self.names(file, command) if "replaced" in name], ["n1-replaced", "n3-replaced"])
         self.assertRegex(self.run_case("n1-lags", command), r"\n +7\d\.\d+ +step +heal table-lag")
         for name in "n1-replaced", "members-crash", "start-Put-b-no-space":

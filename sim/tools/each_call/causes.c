@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "campaign/new_failures.h"
 #include "impl.h"
+#include "runner/interruption.h"
 
 void table_note_run(struct call_table *table, const struct call_case *c,
                     const struct campaign_run *run)
@@ -24,22 +25,50 @@ void table_note_run(struct call_table *table, const struct call_case *c,
     }
 }
 
-/* True if the plain case has run with this seed, and no seed has the failure in it. With the first
- * seed it has passed when the calls were listed, also if another shard counts that run. */
-static bool lacks_failure(const struct call_table *table, enum plain_case plain,
-                          const struct new_failure *failure)
+/* With the first seed, a plain case has passed when the calls were listed. */
+static bool has_run(const struct call_table *table, const struct call_case *plain, uint64_t seed)
 {
-    bool has_run = failure->options.seed == table->campaign->seed_first;
+    bool found = seed == table->campaign->seed_first;
     ARRAY_EACH (run, table->runs) {
-        if (run->c != &table->plain[plain]) {
+        found |= run->c == plain && run->seed == seed;
+    }
+    return found;
+}
+
+/* Runs a plain case for the comparison only. Another shard counts it. */
+static void run_plain_case(const struct campaign *c, struct call_table *table,
+                           const struct call_case *plain, const struct run_options *options)
+{
+    const struct scenario *s;
+    for (size_t i = 0; (s = campaign_scenario(c, i)) != NULL; i++) {
+        if (strcmp(s->path, table->path) != 0 || !is_same_text(s->case_name, plain->name)) {
             continue;
         }
-        if (text_is_among(failure->identifier, run->failures.items, run->failures.count)) {
+        struct run *run = run_new(s, options);
+        if (run_go_until_signal(run, &(struct buf){.mem = table->mem})) {
+            const struct run_summary summary = run_summary(run);
+            table_note_run(
+                table, plain,
+                &(struct campaign_run){.s = s, .seed = options->seed, .summary = &summary});
+        }
+        run_free(run);
+    }
+}
+
+/* True if the plain case has run with this seed, and no seed has the failure in it. */
+static bool lacks_failure(const struct campaign *c, struct call_table *table,
+                          const struct call_case *plain, const struct new_failure *failure)
+{
+    if (table->campaign->shards > 1 && !has_run(table, plain, failure->options.seed)) {
+        run_plain_case(c, table, plain, &failure->options);
+    }
+    ARRAY_EACH (run, table->runs) {
+        if (run->c == plain &&
+            text_is_among(failure->identifier, run->failures.items, run->failures.count)) {
             return false;
         }
-        has_run |= run->seed == failure->options.seed;
     }
-    return has_run;
+    return has_run(table, plain, failure->options.seed);
 }
 
 static const char *fault_at_call(const struct call_table *table, const struct call_case *c)
@@ -73,23 +102,31 @@ static const char *fault_of(const struct call_table *table, const struct call_ca
     return text_printf(table->mem, "%s, which cuts instances off from etcd", case_title(table, c));
 }
 
-static void name_cause(const struct call_table *table, const struct new_failure *failure,
-                       struct conclusion *conclusion)
+/* Returns NULL if the fault of the failure's case has missed its call. */
+static const struct call_case *case_of(const struct call_table *table,
+                                       const struct new_failure *failure)
 {
     ARRAY_EACH (run, table->runs) {
-        if (!is_same_text(run->c->name, failure->s->case_name) ||
-            run->seed != failure->options.seed || run->is_missed) {
-            continue;
+        if (is_same_text(run->c->name, failure->s->case_name) &&
+            run->seed == failure->options.seed && !run->is_missed) {
+            return run->c;
         }
-        enum plain_case without = PLAIN_NO_FAULTS;
-        const char *fault = fault_of(table, run->c, &without);
-        if (fault != NULL && lacks_failure(table, without, failure)) {
-            conclusion_set(
-                conclusion, LINE_EXPERIMENT,
-                text_printf(table->mem,
-                            "%s; without this injected fault, the run does not fail in this way",
-                            fault));
-        }
+    }
+    return NULL;
+}
+
+static void name_cause(const struct campaign *c, struct call_table *table,
+                       const struct new_failure *failure, struct conclusion *conclusion)
+{
+    const struct call_case *failed = case_of(table, failure);
+    enum plain_case without = PLAIN_NO_FAULTS;
+    const char *fault = failed != NULL ? fault_of(table, failed, &without) : NULL;
+    if (fault != NULL && lacks_failure(c, table, &table->plain[without], failure)) {
+        conclusion_set(
+            conclusion, LINE_EXPERIMENT,
+            text_printf(table->mem,
+                        "%s; without this injected fault, the run does not fail in this way",
+                        fault));
     }
 }
 
@@ -103,7 +140,7 @@ static int revise(struct call_tables *tables, const struct new_failure *failure,
         if (strcmp(table->path, failure->s->path) != 0) {
             continue;
         }
-        name_cause(table, failure, &conclusion);
+        name_cause(tables->campaign, table, failure, &conclusion);
         if (is_shown) {
             *ARRAY_PUSH(table->mem, table->conclusions) =
                 (struct table_conclusion){failure->identifier, failure->s->case_name, conclusion};

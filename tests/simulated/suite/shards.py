@@ -236,7 +236,7 @@ class Campaigns(ShardsCase):
 
     def test_a_table_of_calls(self):
         self.scenario("calls", APP % ", never: ^BAD")
-        command = "campaign calls.yaml --each-call --seeds 1..2 --app 'w=etcdctl del a || echo BAD; sleep 999'"
+        command = "campaign calls.yaml --each-call --seeds 1..2 --app 'w=etcdctl put a b || echo BAD; sleep 999'"
         _, (table,) = self.compare(command, UNMET)
         self.assertRegex(table, r"\d+ cases: \d+ ok, \d+ failed\n")
         _, (table,) = self.compare(command + " --known 'application/never/*'", 0)

@@ -72,3 +72,30 @@ int64_t app_harmful_cancellations(const struct journal *journal, size_t group, i
     mem_free(journal->mem, serving.items);
     return count;
 }
+
+struct periods app_times_outside_moves(const struct journal *journal,
+                                       const struct app_requests *all,
+                                       const struct periods *serving, int64_t harmless_ns,
+                                       struct mem *mem)
+{
+    struct periods moves = {0};
+    ARRAY_EACH (loss, all->losses) {
+        if (loss->kind != APP_WATCH_CANCELED || !app_error_is_no_leader(loss->why)) {
+            continue;
+        }
+        const int64_t led_ns =
+            led_again_ns(journal, all->list.items[loss->request].member, loss->time_ns);
+        const int64_t due_ns = after_serving_ns(serving, led_ns, harmless_ns);
+        if (!app_watch_has_moved(all, loss->request, loss->why, loss->time_ns, led_ns) &&
+            app_watch_has_moved(all, loss->request, loss->why, loss->time_ns, due_ns)) {
+            periods_add(&moves, mem, led_ns, due_ns);
+        }
+    }
+    periods_order(&moves, mem);
+    struct periods others = {0};
+    for (size_t i = 0; i <= moves.count; i++) {
+        periods_add(&others, mem, i > 0 ? moves.items[i - 1].to_ns : NEVER_NS,
+                    i < moves.count ? moves.items[i].from_ns : NOT_YET_NS);
+    }
+    return periods_common(serving, &others, mem);
+}

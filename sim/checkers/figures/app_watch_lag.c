@@ -307,6 +307,23 @@ void measure_watch_lag(struct measuring *m, size_t group)
     mem_pool_free(pool);
 }
 
+int64_t app_rated_watch_lag_ns(const struct journal *journal, size_t group, int64_t harmless_ns)
+{
+    const struct measuring whole = {
+        .journal = journal, .from_ns = journal->zero_ns, .to_ns = journal->end_ns};
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct following f = following_of(&whole, group, mem_pool_mem(pool));
+    const struct periods serving = f.serving;
+    int64_t longest_ns = 0;
+    for (size_t i = f.app->first; i < f.app->first + f.app->count; i++) {
+        f.serving = app_times_outside_moves(journal, &journal->instances[i].requests, &serving,
+                                            harmless_ns, f.mem);
+        longest_ns = MAX(longest_ns, lag_of(&f, i).bounds.lower);
+    }
+    mem_pool_free(pool);
+    return longest_ns;
+}
+
 /* Explanations ----------------------------------------------------------------------------------*/
 
 /* Returns the member that held the instance's newest watch of the change's key at its commit. */

@@ -203,6 +203,8 @@ int64_t worst_case_unserved_ns(const struct journal *journal, const struct figur
 /* app_watch_lag.c and app_connections.c. An explanation names the instance with the figure's value,
  * and returns when it got that. */
 void measure_watch_lag(struct measuring *m, size_t group);
+/* Returns the lag for the outcome, in which a move does not cost more than staying would have. */
+int64_t app_rated_watch_lag_ns(const struct journal *journal, size_t group, int64_t harmless_ns);
 struct failure_origin explain_watch_lag(const struct measuring *m, const struct figure *figure,
                                         struct buf *out);
 void measure_app_connections(struct measuring *m, size_t group);
@@ -216,6 +218,12 @@ bool app_watch_has_moved(const struct app_requests *all, size_t request, const c
                          int64_t time_ns, int64_t due_ns);
 /* Returns how many canceled watches of the group were not replaced in time. */
 int64_t app_harmful_cancellations(const struct journal *journal, size_t group, int64_t harmless_ns);
+/* Returns `serving` without the times in which the instance was still moving a watch, in time,
+ * after the member that it had left knew a leader again. */
+struct periods app_times_outside_moves(const struct journal *journal,
+                                       const struct app_requests *all,
+                                       const struct periods *serving, int64_t harmless_ns,
+                                       struct mem *mem);
 
 /* app_calls.c: the group has to be an application or GROUP_COMMAND. */
 struct instances {

@@ -186,8 +186,9 @@ static void take_figures(const struct journal *journal, const struct figures *fi
         } else if (f->kind == FIGURE_CANCELED_WATCHES && f->value > 0) {
             o->harms[HARM_CANCELED_WATCHES] +=
                 app_harmful_cancellations(journal, f->group, harmless_ns(journal));
-        } else if (f->kind == FIGURE_WATCH_LAG) {
-            note_time(journal, f->value, &o->harms[HARM_APP_WATCH_LAG]);
+        } else if (f->kind == FIGURE_WATCH_LAG && f->value > harmless_ns(journal)) {
+            note_time(journal, app_rated_watch_lag_ns(journal, f->group, harmless_ns(journal)),
+                      &o->harms[HARM_APP_WATCH_LAG]);
         } else if (f->kind == FIGURE_UNSERVED) {
             note_time(journal, f->value, &o->harms[HARM_APP_UNSERVED]);
         } else if (f->kind == FIGURE_CALLS_FAILED &&

@@ -6,6 +6,7 @@ It lists the prefix, watches from there, and resumes on the next endpoint when t
   now      resumes from "now", and so skips revisions
   relists  lists again before it resumes
   slow     waits 8 s before it resumes
+  waits    waits 1 s before it resumes
   leaks    never closes a connection
   noput    filters out puts
   key      watches only /a/k
@@ -59,4 +60,4 @@ def follow(endpoint, revision):
 known = None
 for attempt in range(sys.maxsize):
     known = follow(ENDPOINTS[attempt % len(ENDPOINTS)], known)
-    time.sleep(8 if "slow" in HABITS else 0.2)
+    time.sleep(8 if "slow" in HABITS else 1 if "waits" in HABITS else 0.2)

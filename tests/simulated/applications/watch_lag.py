@@ -123,6 +123,13 @@ class Moving(Case):
             grade, canceled = self.grade(keys, *steps, habits="moves")
             self.assertEqual((grade, canceled > 0), ("good", True), steps)
 
+    def test_a_move_that_outlasts_a_short_partition_is_not_rated_worse_than_staying(self):
+        run = self.report(MIRROR, WRITES, STALE.replace("12s", "4s"), habits="moves waits")
+        self.assertEqual(run["outcome"]["grade"], "good")
+        self.assertGreater(run["figures"]["groups"]["w"]["watch_lag_ns"], 4.5e9)
+        slow = self.report(MIRROR, WRITES, STALE.replace("12s", "4s"), habits="moves slow")
+        self.assertGreater(slow["outcome"]["harms"]["app_watch_lag_ns"], 11e9)
+
     def test_staying_on_a_stale_member_is_no_better_than_noticing_it_by_a_timeout(self):
         before = "ALL=$ETCDCTL_ENDPOINTS; export ETCDCTL_ENDPOINTS=${ALL%,*}; sleep 4; quoratectl get a; ETCDCTL_ENDPOINTS=${ALL#*,};"
         self.assertEqual(list(self.report(WATCH, STALE, before=before)["outcome"]["harms"]), ["app_unserved_ns"])

@@ -61,6 +61,17 @@ static enum instance_state state_of(const struct instance *instance)
     return instance->ready ? INSTANCE_READY : INSTANCE_STARTING;
 }
 
+/* True if another instance of its application leads. */
+static bool has_rival(const struct instance *instance)
+{
+    const struct instance *all = &timeline_of(instance)->instances[instance->app->first];
+    bool found = false;
+    for (size_t i = 0; i < instance->app->count; i++) {
+        found |= &all[i] != instance && state_of(&all[i]) == INSTANCE_LEADING;
+    }
+    return found;
+}
+
 /* Brings the view up to date. Returns true if its state has changed. */
 static bool update_view(struct instance *instance)
 {
@@ -363,6 +374,7 @@ void instance_hit(struct instance *instance, enum action_kind kind)
     }
     if (kind == ACTION_PAUSE) {
         task_signal(task, SIGNAL_PAUSE);
+        instance->may_have_won = instance->paused ? instance->may_have_won : !has_rival(instance);
         instance->paused = instance_runs(instance);
         if (instance->paused && instance->etcdctl != NULL) {
             tools_of(instance)->command_paused(instance);
@@ -398,7 +410,7 @@ void instance_resume(struct instance *instance)
     instance_end_faults(instance, FAULT_PAUSED);
     if (instance->leads) {
         begin_waking(instance, WAKING_NS);
-    } else {
+    } else if (instance->may_have_won) {
         instance->caught_up_ns = journal_now(timeline_of(instance)->journal) + CATCH_UP_NS;
     }
     note_state(instance);

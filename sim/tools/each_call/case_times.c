@@ -91,15 +91,48 @@ static bool has_minimum(struct figure_expects figures)
     return found;
 }
 
-/* True if a check may need the whole timeline: a number of calls, say, or the end of some work. */
-static bool needs_whole_timeline(const struct scenario *s)
+/* The program's own checks can fail or succeed at any time after a fault. */
+static bool has_own_checks(const struct app_spec *app)
 {
-    bool found = !scenario_draws_faults(s);
+    bool found = app->history;
+    for (enum app_check check = 0; check < APP_CHECKS; check++) {
+        found |= app->checks[check].count > 0;
+    }
+    return found;
+}
+
+static bool expects_result(const struct end_expect *end)
+{
+    return has_minimum(end->figures) || end->ops_ok.op != COMPARE_NONE || end->key_count > 0 ||
+           end->role_count > 0 || end->voters.op != COMPARE_NONE ||
+           end->quorum.op != COMPARE_NONE || end->leader != END_LEADER_UNASKED;
+}
+
+/* A step in the calm period may look at what the program has done by then. */
+static bool has_late_work(const struct scenario *s)
+{
+    bool is_late = false;
+    for (size_t i = 0; i < s->step_count; i++) {
+        is_late |= s->steps[i].trigger.point.variable != NULL;
+        if (is_late && s->steps[i].action.kind != ACTION_HEAL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if a check may need the whole timeline: a number of calls, say, or the end of some work. */
+static bool needs_whole_timeline(const struct call_table *table, const struct scenario *s)
+{
+    bool found = !scenario_draws_faults(s) || table->has_assertions || has_late_work(s);
     for (size_t i = 0; i < s->app_count; i++) {
-        found |= s->apps[i].checks[APP_FINALLY].count > 0;
+        found |= has_own_checks(&s->apps[i]);
     }
     for (size_t i = 0; i < s->end_count; i++) {
-        found |= has_minimum(s->ends[i].figures) || s->ends[i].ops_ok.op != COMPARE_NONE;
+        found |= expects_result(&s->ends[i]);
+    }
+    for (size_t i = 0; i < s->reach_count; i++) {
+        found |= !s->reaches[i].may_be_missed;
     }
     for (size_t i = 0; i < s->interval_count; i++) {
         const struct interval_expect *e = &s->intervals[i];
@@ -108,7 +141,8 @@ static bool needs_whole_timeline(const struct scenario *s)
     return found;
 }
 
-struct late_times late_times_take(struct scenario *s, struct mem *mem)
+struct late_times late_times_take(const struct call_table *table, struct scenario *s,
+                                  struct mem *mem)
 {
     struct taking t = {.mem = mem,
                        .calm_ns = s->until_given ? s->until_ns - s->plan.calm_ns : INT64_MAX};
@@ -140,7 +174,7 @@ struct late_times late_times_take(struct scenario *s, struct mem *mem)
     ARRAY_EACH (time_ns, t.late.times) {
         first_late_ns = MIN(first_late_ns, *time_ns);
     }
-    t.late.least_shift_ns = needs_whole_timeline(s) ? 0 : MIN(0, busy_ns - first_late_ns);
+    t.late.least_shift_ns = needs_whole_timeline(table, s) ? 0 : MIN(0, busy_ns - first_late_ns);
     s->until_given = false;
     return t.late;
 }

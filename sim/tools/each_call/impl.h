@@ -210,6 +210,7 @@ struct call_table {
     int64_t outage_at_ns;
     int64_t outage_ns;
     bool outage_hits_all;   /* also of an application with roles, because none led at that time */
+    bool has_assertions;    /* an instance has written some in the run without faults */
     bool has_missed_outage; /* in some run */
     bool has_other_hit;     /* likewise: a case has hit another call than its own */
     struct patience patience[APP_COMMANDS_MAX];
@@ -348,7 +349,8 @@ struct late_times {
 };
 
 /* Replaces the late times of the scenario by variables, and takes its `until` away. */
-struct late_times late_times_take(struct scenario *s, struct mem *mem);
+struct late_times late_times_take(const struct call_table *table, struct scenario *s,
+                                  struct mem *mem);
 int64_t case_shift_ns(const struct call_table *table, const struct late_times *late,
                       const struct call_case *c);
 /* Returns for how long the step of a case with a row waits for its call. */
@@ -356,8 +358,9 @@ int64_t case_within_ns(const struct call_table *table, const struct late_times *
                        const struct call_case *c);
 
 /* scenario_file.c */
-/* Appends the scenario with the cases that the table has so far. */
-void scenario_file_write(const struct call_table *table, struct buf *out);
+/* Appends the scenario with the cases that the table has so far. Returns true if one of them ends
+ * before the scenario's own `until`. */
+bool scenario_file_write(const struct call_table *table, struct buf *out);
 
 /* results.c */
 extern const char *const case_result_names[CASE_RESULTS];

@@ -369,6 +369,7 @@ void list_first_calls(struct call_table *table, const struct journal *journal)
     struct listing *l = listing_new(table, journal);
     int64_t started_ns = journal->zero_ns;
     for (size_t i = 0; i < table->s->instance_count; i++) {
+        table->has_assertions |= journal->instances[i].wrote_assertions;
         if ((table->tested & bit(i)) == 0) {
             continue;
         }

@@ -13,6 +13,7 @@ struct writer {
     struct late_times late;
     const char *body;  /* the file before its cases */
     struct buf values; /* of the case that is being written */
+    bool has_short_case;
 };
 
 /* The variables of a case -----------------------------------------------------------------------*/
@@ -98,6 +99,7 @@ static void add_case(struct writer *w, const struct call_case *c, struct buf *ou
 {
     const struct call_row *row = c->row;
     const int64_t shift_ns = case_shift_ns(w->table, &w->late, c);
+    w->has_short_case |= shift_ns < 0;
     buf_clear(&w->values);
     add_call_values(w, c);
     add_value(w, "who", quoted(w, c->who));
@@ -179,7 +181,7 @@ static struct scenario *parse_again(const struct scenario *s, struct mem *mem)
     return scenario_take(cases, slice_str(s->name));
 }
 
-void scenario_file_write(const struct call_table *table, struct buf *out)
+bool scenario_file_write(const struct call_table *table, struct buf *out)
 {
     struct writer w = {.table = table, .s = parse_again(table->s, out->mem)};
     w.mem = w.values.mem = mem_pool_mem(w.s->pool);
@@ -189,7 +191,7 @@ void scenario_file_write(const struct call_table *table, struct buf *out)
     w.s->about = "A fault at each call, written by `quorate campaign --each-call`.";
     w.s->from.given = false;
     w.s->checkpoint.seeds = 0;
-    w.late = late_times_take(w.s, w.mem);
+    w.late = late_times_take(table, w.s, w.mem);
     amend_applications(&w);
     case_steps_write(table, w.s, &steps);
     scenario_write_extended(w.s, buf_slice(&steps), table->plain[PLAIN_NO_FAULTS].name, &body);
@@ -198,4 +200,5 @@ void scenario_file_write(const struct call_table *table, struct buf *out)
     buf_add_str(out, w.body);
     add_cases(&w, out);
     scenario_free(w.s);
+    return w.has_short_case;
 }

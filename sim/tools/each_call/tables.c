@@ -312,7 +312,12 @@ static int make_table(struct call_table *table, const struct each_call_options *
             (struct call_case){.name = "final-outage", .result = RESULT_NOT_RUN};
     }
     cases_choose(table, options);
-    scenario_file_write(table, &text);
+    if (scenario_file_write(table, &text)) {
+        text_list_add(&table->notes,
+                      "Cases end 40s after their fault, some before `until`. A check of your own, "
+                      "such as `never`, keeps the whole timeline.",
+                      table->mem);
+    }
     return outfile_write(table->path, OUTFILE_CASES, buf_slice(&text), why);
 }
 

@@ -1,6 +1,7 @@
 """The cases of `--each-call` that hit a process or the cluster, and its choice of rows: table_cases.py QUORATE [TEST].
 
 Each broken program fails the case that is meant for it, and its twin passes that case."""
+import json
 import re
 import unicodedata
 import unittest
@@ -10,6 +11,8 @@ from each_call import SLEEP, with_result
 from support.case import UNDECIDED, UNMET
 
 CHECKED = "never: ^BAD, recovery-check: false"
+ASSERTION = json.dumps({"antithesis_assert": {"assert_type": "always", "id": "a", "message": "a", "condition": True,
+                                              "hit": True, "must_hit": True}})
 # It sets `id` to a new lease, and `won` if it has created /lock with that.
 TAKE = r"""
 ctl() { quoratectl --command-timeout=2s "$@" 2>/dev/null; }
@@ -236,15 +239,20 @@ class Choice(Case):
         self.assertIn("start-Put-j-lose-request", with_result(cases, "missed"))
         self.assertIn("hits a call of /j/config in place of its own", str(self.said))
 
-    def test_each_case_ends_40_seconds_after_its_fault(self):
-        def ends(more):
-            file = self.file(more=more)
+    def test_each_case_ends_40_seconds_after_its_fault_unless_a_check_needs_more(self):
+        def ends(more, *steps, keys="", before=""):
+            file = self.file(f"w: {{recovery-check: false, {keys}}}", *steps, more=more)
             self.write(file, self.read(file).replace("until: 5s", "until: 100s"))
-            self.names(file, "echo up; quoratectl put a 1" + SLEEP)
+            table = self.table(file, f"{before}quoratectl put a 1{SLEEP}", "--shard", "1/999")
             cases = dict(re.findall(r"    start-Put-a-(\S+):\n.*until: (\d+)s", self.read("quorate-calls/s.cases.yaml")))
-            return int(cases["lose-request"]), int(cases["late-request"])
-        self.assertEqual(ends("nemesis: {pause: {mean-every: 9s, for: 1s}, calm: 9s}"), (41, 76))
-        self.assertEqual(ends(""), (100, 100))
+            return int(cases["lose-request"]), int(cases["late-request"]), "before `until`" in str(table["notes"])
+        random, whole = "nemesis: {pause: {mean-every: 9s, for: 1s}, calm: 9s}", (100, 100, False)
+        self.assertEqual(ends(random), (41, 76, True))
+        self.assertEqual(ends(""), whole)
+        self.assertEqual(ends(random, keys="never: ^BAD", before="echo up; "), whole)
+        self.assertEqual(ends(random + "\nexpect: [{at: end, keys: {a: 1}}]"), whole)
+        self.assertEqual(ends(random, "at: 95s, ctl: get a, expect: {contains: a}"), whole)
+        self.assertEqual(ends(random, before=f"echo '{ASSERTION}' >$ANTITHESIS_SDK_LOCAL_OUTPUT; "), whole)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "scenario/check_script.h"
 #include "scenario/encoding.h"
 #include "scenario/given_secrets.h"
 #include "scenario/holdings.h"
@@ -330,44 +331,6 @@ static void read_scenarios(struct reading *r, struct suite_entry *e, const struc
     }
 }
 
-/* True if the line ends with a pipe into tee, outside of quotes, and does more than write a text.
- */
-static bool ends_in_tee(struct slice line)
-{
-    struct slice rest = line;
-    const struct slice first = text_word(&rest);
-    char quote = '\0';
-    bool is_tee = false;
-    for (size_t i = 0; i < line.len; i++) {
-        const char c = (char)line.ptr[i];
-        const bool is_redirection = i > 0 && line.ptr[i - 1] == '>';
-        if (quote != '\0') {
-            quote = c == quote ? '\0' : quote;
-        } else if (c == '\'' || c == '"') {
-            quote = c;
-        } else if (c == '|' || c == ';' || (c == '&' && !is_redirection)) {
-            rest = slice_from(line, i + 1);
-            is_tee = c == '|' && slice_eq_str(text_word(&rest), "tee");
-        }
-    }
-    const bool is_plain_text = slice_eq_str(first, "echo") || slice_eq_str(first, "printf");
-    return is_tee && !(is_plain_text && slice_find(line, ';') < 0 && text_find(line, "&&") < 0);
-}
-
-/* The exit code of a pipeline in sh is that of its last command, so such a test could not fail. */
-static void refuse_tee(struct reading *r, const char *key, const struct tree *t)
-{
-    for (struct slice rest = slice_str(t->text); rest.len > 0;) {
-        if (ends_in_tee(text_line(&rest))) {
-            diagnostic_add(r->errors, t->at,
-                           "`| tee` hides the exit code of the command before it; remove it, or "
-                           "write `%s: [bash, -eo, pipefail, -c, LINE]`",
-                           key);
-            return;
-        }
-    }
-}
-
 static void read_command(struct reading *r, struct suite_entry *e, const char *key,
                          const struct tree *t)
 {
@@ -375,12 +338,12 @@ static void read_command(struct reading *r, struct suite_entry *e, const char *k
     bool is_valid = t->kind == TREE_LIST && t->count > 0;
     e->command_at = t->at;
     if (t->kind == TREE_SCALAR && line.len > 0) {
-        /* As in the steps of CI systems, the first line that fails ends a script. */
-        struct buf script = {.mem = r->mem};
-        buf_add_str(&script, slice_find(line, '\n') >= 0 ? "set -e; " : "");
-        buf_add_slice(&script, line);
-        e->command = app_line_arguments(buf_cstr(&script), r->mem);
-        refuse_tee(r, key, t);
+        e->command = check_script_arguments(line, r->mem);
+        if (check_script_ends_in_tee(line)) {
+            diagnostic_add(
+                r->errors, t->at,
+                CHECK_SCRIPT_TEE_ERROR ", or write `%s: [bash, -eo, pipefail, -c, LINE]`", key);
+        }
         return;
     }
     const char **words = mem_zalloc(r->mem, t->count + 1, sizeof(*words));

@@ -1,0 +1,46 @@
+#include "scenario/check_script.h"
+
+#include "base/text.h"
+#include "scenario/app.h"
+
+const char *const *check_script_arguments(struct slice script, struct mem *mem)
+{
+    struct buf line = {.mem = mem};
+    script = text_trim(script);
+    buf_add_str(&line, slice_find(script, '\n') >= 0 ? "set -e; " : "");
+    buf_add_slice(&line, script);
+    return app_line_arguments(buf_cstr(&line), mem);
+}
+
+/* True if the line ends with a pipe into tee, outside of quotes, and does more than write a text.
+ */
+static bool ends_in_tee(struct slice line)
+{
+    struct slice rest = line;
+    const struct slice first = text_word(&rest);
+    char quote = '\0';
+    bool is_tee = false;
+    for (size_t i = 0; i < line.len; i++) {
+        const char c = (char)line.ptr[i];
+        const bool is_redirection = i > 0 && line.ptr[i - 1] == '>';
+        if (quote != '\0') {
+            quote = c == quote ? '\0' : quote;
+        } else if (c == '\'' || c == '"') {
+            quote = c;
+        } else if (c == '|' || c == ';' || (c == '&' && !is_redirection)) {
+            rest = slice_from(line, i + 1);
+            is_tee = c == '|' && slice_eq_str(text_word(&rest), "tee");
+        }
+    }
+    const bool is_plain_text = slice_eq_str(first, "echo") || slice_eq_str(first, "printf");
+    return is_tee && !(is_plain_text && slice_find(line, ';') < 0 && text_find(line, "&&") < 0);
+}
+
+bool check_script_ends_in_tee(struct slice script)
+{
+    bool found = false;
+    while (script.len > 0 && !found) {
+        found = ends_in_tee(text_line(&script));
+    }
+    return found;
+}

@@ -6,10 +6,6 @@
 #include "impl.h"
 #include "journal/canary.h"
 
-#define RUNS_BEFORE_SUCCESS                                               \
-    10 /* after which a campaign with random faults has tested too little \
-        */
-
 /* The tries at one instance, or with NAME.any at all instances of the application. */
 struct subject {
     const struct app_spec *app;
@@ -203,7 +199,7 @@ static void check_before_faults(struct journal *journal, const struct subject *a
         add_evidence(
             journal,
             text_printf(journal->mem, "a fault after the canary of %s has succeeded", name),
-            has_later_fault, early != NULL ? EVIDENCE_CHANCES / RUNS_BEFORE_SUCCESS : 0);
+            has_later_fault, early != NULL && !has_early_hit ? EVIDENCE_CHANCES : 0);
     }
     if (early == NULL || (is_drawn && has_later_fault)) {
         rule_held(journal, RULE_CANARY_TESTED);

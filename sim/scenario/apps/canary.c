@@ -3,6 +3,7 @@
 
 #include "base/each.h"
 #include "base/text.h"
+#include "scenario/check_script.h"
 #include "scenario/holdings.h"
 
 #define DIGITS "0123456789"
@@ -97,14 +98,17 @@ size_t canaries_check_options(const struct app_commands *commands, const struct 
         struct canary canary;
         (void)canary_parse(*text, &canary);
         const struct app_spec *owner = holdings_owner(s, canary.name);
-        if (owner != NULL && (tried & app_instances(owner)) == 0) {
+        const bool hides_failure = check_script_ends_in_tee(slice_str(canary.request));
+        if (owner != NULL && (tried & app_instances(owner)) == 0 && !hides_failure) {
             tried |= app_instances(owner);
             continue;
         }
         *first = s->app_count > 0 ? s->apps[0].at : (struct position){1, 1};
         *first = owner != NULL ? owner->at : *first;
         buf_printf(out, "%s:%d:%d: --canary ", s->path, first->line, first->column);
-        if (owner != NULL) {
+        if (hides_failure) {
+            buf_add_str(out, "could not fail: " CHECK_SCRIPT_TEE_ERROR "\n");
+        } else if (owner != NULL) {
             buf_printf(out, "is given twice for %s; one command can ask several things\n",
                        owner->name);
         } else {

@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "http1/client.h"
+#include "scenario/check_script.h"
 
 #define TIMEOUT_NS     (10 * SEC_NS)
 #define BODY_BYTES_MAX ((size_t)16 << 20)
@@ -160,7 +161,7 @@ static void prepare_command(struct canary_client *client)
 {
     struct timeline *t = timeline_of(client);
     const struct tls_files *tls = &t->platform->client_files;
-    client->args = app_line_arguments(client->canary->request, t->mem);
+    client->args = check_script_arguments(slice_str(client->canary->request), t->mem);
     *PUSH(t, client->vars) = (struct env_var){"QUORATE_HOST", client->instance->machine->address};
     *PUSH(t, client->vars) = (struct env_var){
         "QUORATE_INSTANCE", text_printf(t->mem, "%zu", client->instance->spec->number)};

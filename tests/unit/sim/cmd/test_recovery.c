@@ -240,18 +240,23 @@ static void test_the_rule_is_unchecked_if_the_calls_cannot_be_read(void **state)
 }
 
 /* Only `campaign --rules` names an exemption that has no warning. */
-static void pass_with_options(const char *options, enum exemption_name exemption)
+static void note_exemption(const char *options, enum exemption_name exemption, int code)
 {
     char words[256];
     struct rule_tally tally = {0};
     assert_in_range(
         snprintf(words, sizeof(words), "campaign t.yaml --seeds 1..1 --jobs 1 --rules %s", options),
         1, sizeof(words) - 1);
-    assert_int_equal(run(words), 0);
+    assert_int_equal(run(words), code);
     assert_in_range(snprintf(words, sizeof(words), " %s 1 ", exemption_at(exemption)->id), 1,
                     sizeof(words) - 1);
     tally.exemptions[exemption] = strstr(output, words) != NULL;
     evidence_note(&tally);
+}
+
+static void pass_with_options(const char *options, enum exemption_name exemption)
+{
+    note_exemption(options, exemption, 0);
 }
 
 static void pass_with(const char *command, enum exemption_name exemption)
@@ -309,7 +314,7 @@ static void test_a_canary_has_to_succeed_before_the_faults_and_after_them(void *
     pass_with_options(WITH_CANARY, EXEMPTION_FAULT_AT_START);
     EXEMPTED(EXEMPTION_FAULT_AT_START);
     write_scenario("", "", RANDOM("5s"));
-    pass_with_options(WITH_CANARY, EXEMPTION_LATE_CANARY);
+    note_exemption(WITH_CANARY, EXEMPTION_LATE_CANARY, 6); /* no other seed has a later fault */
     EXEMPTED(EXEMPTION_LATE_CANARY);
     write_scenario("", "", RANDOM("1s"));
     assert_int_equal(run_with_canary(STARTS_LATE), 0);

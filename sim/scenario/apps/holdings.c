@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "holdings_key.h"
 #include "recording/write.h"
+#include "scenario/app_call.h"
 
 #define COUNT_MAX 1000000
 
@@ -28,12 +29,15 @@ static struct slice prefix_of(struct slice text, struct mem *mem)
 const char *holding_key_text(struct slice key, struct mem *mem)
 {
     struct buf text = {.mem = mem};
+    struct buf shown = {.mem = mem};
     for (size_t i = 0; i < key.len; i++) {
         const uint8_t byte = key.ptr[i];
         const bool is_plain = byte > ' ' && byte < 0x7f && strchr("\\=,", byte) == NULL;
         buf_printf(&text, is_plain ? "%c" : "\\x%02x", byte);
     }
-    return buf_cstr(&text);
+    call_key_show(&shown, buf_slice(&text));
+    buf_fini(&text);
+    return buf_cstr(&shown);
 }
 
 /* Reads N or N+. */

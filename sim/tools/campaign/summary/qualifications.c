@@ -70,9 +70,12 @@ static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *o
 
 static void tell_caveat(const struct campaign *c, enum caveat_kind kind, struct buf *out)
 {
+    struct buf text = {.mem = out->mem};
+    campaign_plural(c->caveats[kind], "run", &text);
+    buf_printf(&text, ": %s", caveat_words(kind));
     buf_add_str(out, "  caveat     ");
-    campaign_plural(c->caveats[kind], "run", out);
-    buf_printf(out, ": %s\n", caveat_words(kind));
+    text_wrap(out, buf_cstr(&text), LABEL_COLUMNS, TEXT_COLUMNS);
+    buf_fini(&text);
 }
 
 void caveats_tell(const struct campaign *c, bool verbose, struct buf *out)

@@ -134,6 +134,7 @@ struct call_case {
     uint64_t trace_hash;
     bool broke_once;     /* in some seed, no event came for the second break */
     uint64_t restarts;   /* during a start; the most of any seed */
+    int64_t stale_ns;    /* of a declared watch, while a member lagged; 0: it did no harm */
     const char *command; /* that repeats it; see cases_set_commands */
 };
 
@@ -364,6 +365,8 @@ bool scenario_file_write(const struct call_table *table, struct buf *out);
 
 /* results.c */
 extern const char *const case_result_names[CASE_RESULTS];
+/* Returns "", or a clause about a harm that the verdict of the case does not show. */
+const char *case_remark(const struct call_table *table, const struct call_case *c);
 /* Appends what case_add_run needs as campaign_run.description. */
 void case_describe_run(const struct run *run, struct buf *out);
 /* True if the outage has cut off no instance, in this run or in the one so described. */

@@ -183,6 +183,7 @@ static void write_summary(const struct call_table *table, struct buf *out)
             buf_add_str(out, i > 0 ? "<br>\n" : "");
             write_link(c, out);
             say(out, " ", case_title(table, c));
+            say(out, "", case_remark(table, c));
         }
     }
     ARRAY_EACH (gap, table->gaps) {

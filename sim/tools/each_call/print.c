@@ -256,7 +256,9 @@ static void add_cases_without_call(const struct call_table *table, struct buf *o
         if (c->name != NULL) {
             const char *word = c->result == RESULT_FAILED ? "FAIL" : case_result_names[c->result];
             add_labelled(i == 0 ? "also" : "",
-                         text_printf(table->mem, "%s: %s", case_title(table, c), word), out);
+                         text_printf(table->mem, "%s: %s%s", case_title(table, c), word,
+                                     case_remark(table, c)),
+                         out);
         }
     }
 }

@@ -132,6 +132,7 @@ void case_add(struct call_case *c, const struct call_case *more)
 {
     const uint64_t runs = c->runs + more->runs;
     const uint64_t restarts = MAX(c->restarts, more->restarts);
+    const int64_t stale_ns = MAX(c->stale_ns, more->stale_ns);
     const bool broke_once = c->broke_once || more->broke_once;
     const bool is_worse =
         more->result > c->result || (more->result == c->result && more->seed < c->seed);
@@ -141,6 +142,7 @@ void case_add(struct call_case *c, const struct call_case *more)
     c->runs = runs;
     c->restarts = restarts;
     c->broke_once = broke_once;
+    c->stale_ns = stale_ns;
 }
 
 void case_add_run(const struct call_table *table, struct call_case *c,
@@ -160,6 +162,9 @@ void case_add_run(const struct call_table *table, struct call_case *c,
     own.result = result_of(&own, is_missed);
     own.runs = 1;
     own.restarts = restarts;
+    if (c->script == SCRIPT_MEMBER_LAGS && run->outcome != NULL) {
+        own.stale_ns = run->outcome->harms[HARM_APP_WATCH_LAG];
+    }
     case_add(c, &own);
 }
 
@@ -205,6 +210,15 @@ void table_take_gaps(struct call_table *table, const struct campaign_sums *sums)
     if (sums_missed_goals(sums, table->name, &goals) != VERDICT_PASS) {
         text_list_add(&table->gaps, buf_cstr(&goals), table->mem);
     }
+}
+
+const char *case_remark(const struct call_table *table, const struct call_case *c)
+{
+    if (c->stale_ns == 0) {
+        return "";
+    }
+    return text_printf(table->mem, "; a watch was stale for %s",
+                       duration_text(c->stale_ns / SEC_NS * SEC_NS, table->mem));
 }
 
 const char *table_totals(const struct call_table *table)

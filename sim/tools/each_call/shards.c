@@ -18,6 +18,7 @@ static void transfer_case(struct codec *io, struct call_case *c)
         c->seed = codec_number(io, c->seed);
         c->failure = codec_optional_text(io, c->failure);
         c->restarts = codec_number(io, c->restarts);
+        c->stale_ns = codec_time(io, c->stale_ns);
         c->broke_once = codec_flag(io, c->broke_once);
         c->command = codec_text(io, c->command);
     }

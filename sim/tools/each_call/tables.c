@@ -10,6 +10,7 @@
 #include "runner/runner.h"
 #include "scenario/canary.h"
 #include "scenario/holdings.h"
+#include "scenario/tree.h"
 
 static bool has_check(const struct scenario *s, const struct app_spec *app,
                       const struct app_commands *commands, struct mem *mem)
@@ -245,6 +246,24 @@ static void choose_applications(struct call_table *table)
     }
 }
 
+static void note_sparse_canary(struct call_table *table)
+{
+    bool found = false;
+    for (size_t i = 0; i < table->s->app_count; i++) {
+        const struct app_spec *app = &table->s->apps[i];
+        const struct tree *keys = tree_get(tree_get(table->s->root, "apps"), app->name);
+        struct canary canary;
+        found |= canary_of(table->s, app, &table->campaign->apps, &canary) && canary.port == 0 &&
+                 (app->has_sparse_canary || tree_get(keys, "sparse-canary") == NULL);
+    }
+    if (found) {
+        text_list_add(&table->notes,
+                      "The canary's command runs only six times in the minute after a fault. To "
+                      "catch brief failures, use :PORT/PATH or `sparse-canary: false`.",
+                      table->mem);
+    }
+}
+
 static const char *directory_of(const struct each_call_options *options)
 {
     return options->dir != NULL ? options->dir : EACH_CALL_DIR;
@@ -297,6 +316,7 @@ static int make_table(struct call_table *table, const struct each_call_options *
     outfile_remove(page_path(table), OUTFILE_TABLE_PAGE, table->mem); /* of a scenario in a pipe */
     table->plain = mem_zalloc(table->mem, PLAIN_CASES, sizeof(table->plain[0]));
     choose_applications(table);
+    note_sparse_canary(table);
     int err = outfile_make_directory(directory_of(options), why);
     err = err != 0 ? err : outfile_check(table->path, OUTFILE_CASES, why);
     err = err != 0 ? err : outfile_check(page_path(table), OUTFILE_TABLE_PAGE, why);

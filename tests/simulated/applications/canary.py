@@ -45,6 +45,21 @@ class Verdicts(Case):
             self.assertNotIn("\x1b", said)
             self.assertIn("the canary succeeds at w.1 at the end", self.check(self.file(CUT), canary=canary))
 
+    def test_each_line_of_a_command_has_to_succeed(self):
+        self.check(self.file(CUT), "sulky", COMMAND + "\necho asked\n", code=UNMET)
+        self.check(self.file(CUT), "correct", COMMAND + "\necho asked\n")
+
+    def test_a_campaign_needs_a_random_fault_after_the_first_success(self):
+        file = self.file(more="nemesis: {partition: {mean-every: 500ms, for: 100ms..200ms}, calm: 4s}")
+        for start, code in (4, UNDECIDED), (0, 0):
+            self.said("campaign", file, "--seeds", "1..2", "--jobs", 1, "--canary", HTTP,
+                      "--app", f"w=sleep {start}; exec /usr/bin/python3 -S shop.py correct", code=code)
+
+    def test_a_table_says_that_it_runs_a_command_rarely(self):
+        for keys, canary, is_rare in ("", COMMAND, True), ("sparse-canary: false", COMMAND, False), ("", HTTP, False):
+            said = self.said("campaign", self.file(keys=keys), "--each-call", "--shard", "1/999", *self.options("correct", canary))
+            self.assertEqual("only six times" in said, is_rare)
+
     def test_a_try_that_hangs_times_out(self):
         self.assertIn("no response within 10s", self.check(self.file(CUT), "frozen", code=UNMET))
         self.assertIn("no exit within 10s: stuck", self.check(self.file(), canary="echo stuck; sleep 99", code=UNDECIDED))
@@ -150,7 +165,7 @@ class Options(Case):
             self.assertIn("--canary", self.said("run", self.file(), *self.options("", canary), code=2))
         for words, text in ((["--canary", "w=true"], "twice"), (["--canary", "A=true"], "`env`"),
                             (["--canary", "A=1 true"], "`env`"), (["--canary", "A=http://w true"], "`env`"),
-                            (["--canary", "w.1=:8080/"], "NAME.any="),
+                            (["--canary", "w.1=:8080/"], "NAME.any="), (["--canary", "false | tee log"], "could not fail"),
                             (["--on", "etcd"], "needs the simulator")):
             self.assertIn(text, self.said("run", self.file(), *self.options(""), *words, code=2))
         self.assertIn("keeps running", self.said("run", "test-suite", "--canary", HTTP, "--", "true", code=2))

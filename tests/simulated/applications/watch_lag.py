@@ -49,6 +49,15 @@ class Lag(Case):
                                r"its watch was on n1")
         self.assertRegex(self.said(MIRROR, WRITES, STALE, limit=limit, habits="moves", code=0), r"watch lag w\.1 \d\.\d+s")
 
+    def test_a_table_shows_the_stale_watch_of_a_case_that_passes(self):
+        said = self.quorate("campaign", *self.words(MIRROR)[1:], "--each-call", "--rows", "lags")
+        self.assertRegex(said, r"n1 lags .*: ok; a watch was stale for \d\ds\n")
+        self.assertRegex(said, r"n3 lags .*: ok\n")
+
+    def test_a_prefix_in_another_script_stays_text(self):
+        said = self.said("holds: {watch: /конфиг/}", until=2, code=6)
+        self.assertRegex(said, "watch /конфиг/ .*`watch=/конфиг/` of w.1 was not tested")
+
     def test_each_kind_of_change_counts(self):
         leased = "at: 1s, ctl: lease grant 4, as: g", "ctl: 'put /a/k 1 --lease=${g.lease}'"
         for steps, lag in ((("at: 1s, ctl: put /a/k 1", "at: 5s, ctl: del / --prefix, via: n2"), 15), (leased, 15),

@@ -104,6 +104,8 @@ def main():
     slots = {"cores": cores, "real_time": min(cores * REAL_TIME_BUDGET, REAL_TIME_TESTS * REAL_TIME_LEAST)}
     resources.write_text(json.dumps({"version": {"major": 1, "minor": 0},
                                      "local": [{name: [{"id": "0", "slots": count}] for name, count in slots.items()}]}))
+    # Simulated applications see the shims of pyenv and the like in their PATH, which changes their runs.
+    os.environ["PATH"] = ":".join(place for place in os.environ["PATH"].split(":") if not place.endswith("/shims"))
     subprocess.run(["ctest", "--test-dir", directory, "--output-on-failure", "--no-tests=error", "--output-junit", results,
                     "--resource-spec-file", resources, "--parallel", str(sum(slots.values())),
                     *(["--progress"] if sys.stdout.isatty() else [])], stdin=subprocess.DEVNULL, check=False)

@@ -17,9 +17,9 @@ static int take_recording(struct input_run *subject, struct mem *mem, struct mes
     struct slice text = resultdb_read_artifact(subject->db, run, "recording", mem);
     struct buf mistakes = {.mem = mem};
     size_t wrong = 0;
-    scenario_free(subject->s);
+    saved_run_close(&subject->kept);
     subject->stored = true;
-    int err = scenario_parse(text, "recording", &subject->s, &mistakes, &wrong);
+    int err = scenario_parse(text, "recording", &subject->kept.s, &mistakes, &wrong);
     messages_show(messages, &mistakes);
     return err;
 }
@@ -32,7 +32,6 @@ static int open_kept(struct input_run *subject, const char *id, struct mem *mem,
         return ERR_USAGE;
     }
     int err = saved_run_open(subject->db, id, mem, &subject->kept, build, messages);
-    subject->s = subject->kept.s;
     subject->seed = err == 0 ? subject->kept.run.seed : 0;
     return err == 0 && saved_run_is_real(&subject->kept) ? take_recording(subject, mem, messages)
                                                          : err;
@@ -139,9 +138,10 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem,
                   ? saved_run_choose_platform(&subject->kept, &subject->platforms, mem, messages)
                   : platforms_open(&subject->platforms, 1, mem, messages);
     }
-    if (err == 0 && subject->db != NULL && !subject->stored) {
-        subject->s = subject->kept.s;
-    } else if (err == 0) {
+    if (subject->db != NULL) {
+        subject->s = subject->kept.s; /* only now, because choosing the platform may replace it */
+    }
+    if (err == 0 && (subject->db == NULL || subject->stored)) {
         struct buf mistakes = {.mem = mem};
         err =
             pod_fit(&subject->platforms.given.apps.member, &subject->s, &mistakes) ? 0 : ERR_USAGE;

@@ -33,11 +33,23 @@ static void test_an_application_must_end_in_time_and_with_code_0(void **state)
     BROKEN(RULE_APPLICATION_ENDS);
 }
 
+/* With sanitizers, this shows whether the recording replaces the stored scenario everywhere. */
+static void test_a_stored_run_is_recorded_without_its_seed(void **state)
+{
+    (void)state;
+    write_file("kept.yaml", "version: 2\nscenario: t\nmembers: 1\ntimeline:\n"
+                            "  - {ctl: put a 1 --command-timeout=60s, expect: {exit: 1}}\n");
+    assert_int_equal(quorate("run kept.yaml --on quorated --blame off --db kept.db"), 7);
+    assert_int_equal(quorate("record --db kept.db -o recorded.yaml"), 0);
+    assert_says("the file reproduces the run");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_real_processes_list_each_rule_that_polling_cannot_judge),
         cmocka_unit_test(test_an_application_must_end_in_time_and_with_code_0),
+        cmocka_unit_test(test_a_stored_run_is_recorded_without_its_seed),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

@@ -34,6 +34,12 @@ class BuiltIn(Case):
         self.assertGreater(counts[0], 400)
 
 
+class Sample(Case):
+    def test_every_twelfth_file(self):
+        counts = self.compare(SHIPPED[::12], "sim")
+        self.assertGreater(counts[0], 30)
+
+
 class Etcd(Case):
     def test_the_questions_and_remedies(self):
         """All files would take an hour."""

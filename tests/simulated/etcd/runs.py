@@ -284,7 +284,7 @@ class Settings(Case):
     def test_the_ordinary_campaign_draws_no_flags_and_fails_without_syncs(self):
         self.assertNotRegex(self.quorate("run", "ordinary", *ON), r"(?m)^(flags|focus) ")
         done = subprocess.run([QUORATE, "campaign", "ordinary", *ON, *self.config("unsafe-no-fsync: true"), "--seeds",
-                               "1..30", "--max-failures", "1", "--jobs", "1"], cwd=self.dir, capture_output=True)
+                               "1..30", "--max-failures", "1", "--jobs", "1", "--blame=off"], cwd=self.dir, capture_output=True)
         self.assertIn(done.returncode, (1, 5), done.stdout)
         self.assertIn(b"ran with --unsafe-no-fsync", b" ".join(done.stdout.split()))
 

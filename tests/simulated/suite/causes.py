@@ -78,6 +78,9 @@ class Sentences(CauseCase):
 
 
 class Pitfalls(CauseCase):
+    def code(self, file, seed):
+        return self.attempt("run", file, "--seed", seed, "--blame=off").returncode
+
     def test_faults_that_each_suffice_are_both_named(self):
         blame = self.blame(outage("2s", "15s"), "at: 500ms, pause: n2, for: 100ms",
                            "at: 1s, crash: [n2, n3], for: 2s", "at: 8s, pause: [n1, n2], for: 5s")
@@ -158,15 +161,14 @@ class Pitfalls(CauseCase):
         keys = CLUSTER + "until: 6s\nexpect: [{at: end, roles: {n2: follower}}]"
         steps = "at: 0s, link: n1 -> n2, delay: 1ms..90ms, for: 2s", "at: 1s, crash: n1"
         file, plain = self.write_scenario(keys, *steps), self.write_scenario(keys, steps[1], name="plain")
-        seed = next(n for n in range(1, 200) if self.attempt("run", file, "--seed", n).returncode == UNMET and
-                    self.attempt("run", plain, "--seed", n).returncode == 0)
+        seed = next(n for n in range(1, 200) if self.code(file, n) == UNMET and self.code(plain, n) == 0)
         self.assertEqual(self.sentence(keys, *steps, words=("--seed", str(seed))), "crash n1 at 1s")
 
     def test_a_random_fault_is_named(self):
         keys = outage("1s", "10s") + "\nnemesis: {pause: {mean-every: 5s, for: 3s}, link: {mean-every: 1s, for: 1s, delay: 1ms..5ms}}"
         keys = keys.replace("members: 3\nleader: n1", "members: 2")
         file = self.write_scenario(keys)
-        seed = next(n for n in range(1, 50) if self.attempt("run", file, "--seed", n).returncode == UNMET)
+        seed = next(n for n in range(1, 50) if self.code(file, n) == UNMET)
         causes = self.blame(keys, words=("--seed", str(seed)))["causes"]
         self.assertEqual({fault["step"].split()[0] for cause in causes for fault in cause["faults"]}, {"pause"})
 

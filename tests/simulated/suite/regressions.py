@@ -72,7 +72,7 @@ class Project(Case):
                    "         known: member-change-not-stored}\n")
         for name, (scenario, options, *_) in KINDS.items():
             self.scenario(name, scenario)
-            self.shell(f"quorate run {name}.yaml --db ../{name}.db {options}", UNMET)
+            self.shell(f"quorate run {name}.yaml --blame off --db ../{name}.db {options}", UNMET)
             programs = "" if options.startswith("--on") else options  # the results file has the others
             shrunk = self.shell(f"quorate shrink --db ../{name}.db --jobs 1 --cpu-time 1s -o regress/{name}.yaml {programs}")
             entries += re.search(rf"(?m)^  {name}:.*\n(    .*\n)*", shrunk)[0]
@@ -89,6 +89,8 @@ class Project(Case):
     def follow(self, command):
         if " --exec " in command:  # it stops before the failure, and has the exit code of its client
             return self.shell(f"{command} | grep 'IS LEADER'")
+        if not os.environ.get("QUORATE_ALL") and "store" not in command:
+            command = command.replace("quorate run ", "quorate run --blame off ", 1)
         return self.shell(command, UNMET if REPEATS.match(command) else 0)
 
     def test_each_failure_is_red_in_another_checkout_until_it_is_fixed(self):

@@ -7,6 +7,7 @@ quorate_test(released extended CORES 2 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/relea
 quorate_test(one_verdict integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/one_verdict.py ${QUORATE} Sample)
 quorate_test(one_verdict_of_all extended COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/one_verdict.py ${QUORATE} BuiltIn)
 quorate_test(one_verdict_on_etcd extended COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/one_verdict.py ${QUORATE} Etcd)
-foreach(name examples language key_pairs time_limit)
+quorate_test(key_pairs extended COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/key_pairs.py ${QUORATE})
+foreach(name examples language time_limit)
     quorate_test(${name} integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${QUORATE})
 endforeach()

@@ -2,5 +2,5 @@
 quorate_tests(LIBS support_cluster ctl INTEGRATION each_request SLOW random
               SUPPORT ${CMAKE_SOURCE_DIR}/tests/support/ledger.c)
 if(QUORATE_NATIVE)
-    quorate_python_tests(mounted.py quick SLOW Guarantees)
+    quorate_python_tests(mounted.py quick EXTENDED Guarantees)
 endif()

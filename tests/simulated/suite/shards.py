@@ -117,6 +117,29 @@ tests:
         self.assertNotIn("not run", table)
         self.assertIn("cause:   crash n1 at 0s", self.read("all.xml"))
 
+    def test_a_shard_keeps_its_warnings_after_it_has_stored_them(self):
+        self.scenario("job", "boot: quick\ncontrol: true\nuntil: 1s")
+        self.write("job.sh", "etcdctl put a b; echo '<testsuite><testcase' >own.xml")
+        self.write("quorate.yaml", "on: sim\ntests: {t: {scenarios: job, command: sh job.sh, seeds: 1..2}}")
+        self.env["MALLOC_PERTURB_"] = "65"  # glibc overwrites freed memory
+        self.assertIn("warning: 1 run: the test cases in own.xml are left out", self.shell("quorate test --shard 1/2"))
+
+    def test_a_test_fails_if_any_of_its_campaigns_does(self):
+        self.scenario("job", "boot: quick\ncontrol: true\nuntil: 1s")
+        for seeds in "1..2", "5..6":
+            self.write("quorate.yaml", "on: sim\nblame: off\n"
+                                       f"tests: {{t: {{scenarios: job, command: sh job.sh, seeds: {seeds}}}}}")
+            for code in 0, 1:
+                self.write("job.sh", f"etcdctl put a b; exit {code}")
+                for shard in 1, 2:
+                    self.shell(f"quorate test --jobs 1 --shard {shard}/2 --db {seeds}-{code}-{shard}.db", code and UNMET)
+        for files in "1..2-0-?.db 5..6-1-?.db", "1..2-1-?.db 5..6-0-?.db":
+            self.shell(f"rm -f all.db; quorate merge --verdict -o all.db {files} --junit all.xml", UNMET)
+            self.assertIn("t", self.failed_in_junit("all.xml"))
+            self.assertEqual(self.read("all.xml").count('<testsuite name="t"'), 1)
+
+
+class FurtherSuites(ShardsCase):
     def test_warnings_are_added_up(self):
         self.write("stall.yaml", STALL.read_text().partition("  - {when: joined")[0] +
                    "settle: 8s\nknown-stalls: warn\nexpect: [{at: end, leader: n1}]")
@@ -145,27 +168,6 @@ tests:
                       "before and after change (seed 1; other seeds differ)"):
             self.assertIn(words, " ".join(self.alone.split()))
             self.assertEqual(" ".join(self.merged.split()).count(words), 1, words)
-
-    def test_a_shard_keeps_its_warnings_after_it_has_stored_them(self):
-        self.scenario("job", "boot: quick\ncontrol: true\nuntil: 1s")
-        self.write("job.sh", "etcdctl put a b; echo '<testsuite><testcase' >own.xml")
-        self.write("quorate.yaml", "on: sim\ntests: {t: {scenarios: job, command: sh job.sh, seeds: 1..2}}")
-        self.env["MALLOC_PERTURB_"] = "65"  # glibc overwrites freed memory
-        self.assertIn("warning: 1 run: the test cases in own.xml are left out", self.shell("quorate test --shard 1/2"))
-
-    def test_a_test_fails_if_any_of_its_campaigns_does(self):
-        self.scenario("job", "boot: quick\ncontrol: true\nuntil: 1s")
-        for seeds in "1..2", "5..6":
-            self.write("quorate.yaml", "on: sim\nblame: off\n"
-                                       f"tests: {{t: {{scenarios: job, command: sh job.sh, seeds: {seeds}}}}}")
-            for code in 0, 1:
-                self.write("job.sh", f"etcdctl put a b; exit {code}")
-                for shard in 1, 2:
-                    self.shell(f"quorate test --jobs 1 --shard {shard}/2 --db {seeds}-{code}-{shard}.db", code and UNMET)
-        for files in "1..2-0-?.db 5..6-1-?.db", "1..2-1-?.db 5..6-0-?.db":
-            self.shell(f"rm -f all.db; quorate merge --verdict -o all.db {files} --junit all.xml", UNMET)
-            self.assertIn("t", self.failed_in_junit("all.xml"))
-            self.assertEqual(self.read("all.xml").count('<testsuite name="t"'), 1)
 
     def test_a_table_that_leaves_out_calls_is_untested_only_in_part(self):
         self.scenario("calls", APP % ", holds: {leased: /w}")

@@ -104,10 +104,12 @@ class Senders(Case):
         self.assertIn("led from 2.5", self.quorate("run", file, "--app", command % 2, "--blame=off", code=UNMET))
 
     def test_a_pause_does_not_excuse_a_second_leader_if_the_first_led_before_it(self):
-        file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}",
-                         "at: 2900ms, pause: w.1, for: 500ms")
-        command = "w=quoratectl put a 1; [ $QUORATE_INSTANCE = 2 ] && echo leading || { sleep 3; echo leading; sleep 0.5; echo following; }"
-        self.assertIn("led from 3.4", self.quorate("run", file, "--app", command + SLEEP, code=UNMET))
+        for first, paused in (2, "w.1"), (1, "[w.1, w.2]"), (2, "[w.1, w.2]"):
+            file = self.file("w: {instances: 2, leads: ^leading, yields: ^following, recovery-check: false}",
+                             f"at: 2900ms, pause: {paused}, for: 500ms")
+            command = f"""w=quoratectl put a 1; [ $QUORATE_INSTANCE = {first} ] && echo leading ||
+                {{ sleep 3; echo leading; sleep 0.5; echo following; }}"""
+            self.assertIn("led from 3.4", self.quorate("run", file, "--app", command + SLEEP, code=UNMET))
 
     def test_a_leadership_returns_to_its_first_holder(self):
         script = TAKE + """while sleep 1; do take; [ $won ] || continue

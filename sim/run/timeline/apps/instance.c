@@ -61,13 +61,15 @@ static enum instance_state state_of(const struct instance *instance)
     return instance->ready ? INSTANCE_READY : INSTANCE_STARTING;
 }
 
-/* True if another instance of its application leads. */
+/* True if another instance of its application leads, or did until a pause in this same moment. */
 static bool has_rival(const struct instance *instance)
 {
     const struct instance *all = &timeline_of(instance)->instances[instance->app->first];
+    const int64_t now_ns = journal_now(timeline_of(instance)->journal);
     bool found = false;
     for (size_t i = 0; i < instance->app->count; i++) {
-        found |= &all[i] != instance && state_of(&all[i]) == INSTANCE_LEADING;
+        const bool has_just_led = all[i].paused && all[i].leads && all[i].paused_ns == now_ns;
+        found |= &all[i] != instance && (state_of(&all[i]) == INSTANCE_LEADING || has_just_led);
     }
     return found;
 }
@@ -374,7 +376,10 @@ void instance_hit(struct instance *instance, enum action_kind kind)
     }
     if (kind == ACTION_PAUSE) {
         task_signal(task, SIGNAL_PAUSE);
-        instance->may_have_won = instance->paused ? instance->may_have_won : !has_rival(instance);
+        if (!instance->paused) {
+            instance->may_have_won = !has_rival(instance);
+            instance->paused_ns = journal_now(t->journal);
+        }
         instance->paused = instance_runs(instance);
         if (instance->paused && instance->etcdctl != NULL) {
             tools_of(instance)->command_paused(instance);

@@ -96,7 +96,8 @@ struct instance {
     struct engine_event waking; /* set while it may still yield after a pause */
     size_t resumed;             /* index in journal.instance_events of the end of that pause */
     int64_t caught_up_ns;       /* until then, a line may be about what happened before a pause */
-    bool may_have_won;          /* no other instance led when its newest pause began */
+    int64_t paused_ns;          /* when its newest pause began */
+    bool may_have_won;          /* no other instance led then */
     bool doomed;                /* a step has ended the process, or has asked it to end */
     bool starts_again;          /* as soon as it has ended */
     bool is_supervised;         /* `restart-during-start` has started the process */

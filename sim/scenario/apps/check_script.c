@@ -29,18 +29,30 @@ static bool ends_in_tee(struct slice line)
             quote = c;
         } else if (c == '|' || c == ';' || (c == '&' && !is_redirection)) {
             rest = slice_from(line, i + 1);
-            is_tee = c == '|' && slice_eq_str(text_word(&rest), "tee");
+            const struct slice next = text_word(&rest);
+            is_tee = next.len == 0 && c == ';' ? is_tee : c == '|' && slice_eq_str(next, "tee");
         }
     }
     const bool is_plain_text = slice_eq_str(first, "echo") || slice_eq_str(first, "printf");
     return is_tee && !(is_plain_text && slice_find(line, ';') < 0 && text_find(line, "&&") < 0);
 }
 
+/* Takes a line, with those that backslashes join to it. */
+static struct slice take_command(struct slice *script)
+{
+    const uint8_t *begin = script->ptr;
+    struct slice line = text_line(script);
+    while (line.len > 0 && line.ptr[line.len - 1] == '\\' && script->len > 0) {
+        line = text_line(script);
+    }
+    return slice_of(begin, (size_t)(line.ptr - begin) + line.len);
+}
+
 bool check_script_ends_in_tee(struct slice script)
 {
     bool found = false;
     while (script.len > 0 && !found) {
-        found = ends_in_tee(text_line(&script));
+        found = ends_in_tee(take_command(&script));
     }
     return found;
 }

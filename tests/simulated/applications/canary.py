@@ -45,9 +45,9 @@ class Verdicts(Case):
             self.assertNotIn("\x1b", said)
             self.assertIn("the canary succeeds at w.1 at the end", self.check(self.file(CUT), canary=canary))
 
-    def test_each_line_of_a_command_has_to_succeed(self):
+    def test_the_first_line_that_fails_ends_a_command(self):
         self.check(self.file(CUT), "sulky", COMMAND + "\necho asked\n", code=UNMET)
-        self.check(self.file(CUT), "correct", COMMAND + "\necho asked\n")
+        self.check(self.file(CUT), "correct", COMMAND + "\necho asked | tee /dev/null \\\n | grep asked\n")
 
     def test_a_campaign_needs_a_random_fault_after_the_first_success(self):
         file = self.file(more="nemesis: {partition: {mean-every: 500ms, for: 100ms..200ms}, calm: 4s}")
@@ -165,7 +165,7 @@ class Options(Case):
             self.assertIn("--canary", self.said("run", self.file(), *self.options("", canary), code=2))
         for words, text in ((["--canary", "w=true"], "twice"), (["--canary", "A=true"], "`env`"),
                             (["--canary", "A=1 true"], "`env`"), (["--canary", "A=http://w true"], "`env`"),
-                            (["--canary", "w.1=:8080/"], "NAME.any="), (["--canary", "false | tee log"], "could not fail"),
+                            (["--canary", "w.1=:8080/"], "NAME.any="), (["--canary", "false | tee log;"], "could not fail"),
                             (["--on", "etcd"], "needs the simulator")):
             self.assertIn(text, self.said("run", self.file(), *self.options(""), *words, code=2))
         self.assertIn("keeps running", self.said("run", "test-suite", "--canary", HTTP, "--", "true", code=2))

@@ -41,7 +41,7 @@ static void add_case(const struct call_table *table, const struct call_case *c, 
         json_key_bool(j, "broke_once", c->broke_once);
     }
     if (c->script == SCRIPT_MEMBER_LAGS) {
-        json_key_i64(j, "stale_watch_ns", c->stale_ns);
+        json_key_i64(j, "app_watch_lag_ns", c->stale_ns);
     }
     add_text(j, "trace_hash",
              c->runs > 0 ? text_printf(table->mem, "%016llx", (unsigned long long)c->trace_hash)

@@ -53,6 +53,8 @@ class Lag(Case):
         said = self.quorate("campaign", *self.words(MIRROR)[1:], "--each-call", "--rows", "lags")
         self.assertRegex(said, r"n1 lags .*: ok; a watch was stale for \d\ds\n")
         self.assertRegex(said, r"n3 lags .*: ok\n")
+        table, = self.json("campaign", *self.words(MIRROR)[1:], "--each-call", "--rows", "n1-lags")["call_tables"]
+        self.assertGreater(table["other_cases"][-1]["app_watch_lag_ns"], 50e9)
 
     def test_a_prefix_in_another_script_stays_text(self):
         said = self.said("holds: {watch: /конфиг/}", until=2, code=6)

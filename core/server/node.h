@@ -197,6 +197,7 @@ struct server {
 
     struct list pending;           /* calls that wait for something else than the log (pending.h) */
     struct map pending_of_call;    /* map from a struct grpc_call * to its struct pending */
+    size_t unused_streams;         /* how many of those calls are streams without a request yet */
     struct map shares;             /* map from a connection to its struct share */
     void *features[FEATURE_COUNT]; /* state of each feature; see feature.h */
     bool applied_in_turn;

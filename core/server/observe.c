@@ -188,7 +188,7 @@ void observe_apply(struct server *server, index_t index, term_t term)
     event.apply.term = term;
     event.apply.state_hash = server_state_hash(server, &event.apply.state_parts);
     event.apply.revision = mvcc_revision(server->mvcc);
-    event.apply.calls.pending = server->pending_of_call.count;
+    event.apply.calls.pending = server->pending_of_call.count - server->unused_streams;
     event.apply.calls.watches = watch_stats_of(server).watches;
     env_observe(server->env, &event);
 }

@@ -35,6 +35,7 @@ void pending_begin(struct pending *pending, const struct pending_hooks *hooks,
     pending->hooks = hooks;
     pending->server = server;
     pending->call = call;
+    pending->is_unused = false;
     pending->timer.fire = on_deadline;
     pending->timer.data = pending;
     pending->ticket = (struct budget_ticket){.granted = on_granted};
@@ -43,6 +44,16 @@ void pending_begin(struct pending *pending, const struct pending_hooks *hooks,
     server_hurry(server); /* features take up new calls at the end of a turn */
     list_push_back(&server->pending, &pending->link);
     map_put(&server->pending_of_call, key_of(call), pending);
+}
+
+void pending_set_unused(struct pending *pending, bool is_unused)
+{
+    if (is_unused && !pending->is_unused) {
+        pending->server->unused_streams++;
+    } else if (!is_unused && pending->is_unused) {
+        pending->server->unused_streams--;
+    }
+    pending->is_unused = is_unused;
 }
 
 void pending_set_deadline(struct pending *pending, int64_t deadline_ns)
@@ -80,6 +91,7 @@ void pending_return_memory(struct pending *pending)
 static struct grpc_call *end(struct pending *pending, int err)
 {
     struct grpc_call *call = pending->call;
+    pending_set_unused(pending, false);
     list_remove(&pending->link);
     map_remove(&pending->server->pending_of_call, key_of(call));
     env_timer_stop(pending->server->env, &pending->timer);

@@ -56,11 +56,15 @@ struct pending {
     struct grpc_call *call;
     struct env_timer timer;
     struct budget_ticket ticket;
+    bool is_unused; /* see pending_set_unused */
 };
 
 /* Makes the call pending: `hooks` are called for its events until it ends. */
 void pending_begin(struct pending *pending, const struct pending_hooks *hooks,
                    struct grpc_call *call);
+/* A stream is unused from its start until its first request. It is in no client's history then, so
+ * the member does not report it to its observer. */
+void pending_set_unused(struct pending *pending, bool is_unused);
 /* Sets or moves the deadline. INT64_MAX: none. */
 void pending_set_deadline(struct pending *pending, int64_t deadline_ns);
 /* Returns the size up to which an answer need not ask for memory. */

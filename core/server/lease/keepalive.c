@@ -179,6 +179,7 @@ void lease_keepalive_start(struct grpc_call *call)
     stream->login.ready = login_known;
     access_touch(call);
     pending_begin(&stream->pending, &stream_hooks, call);
+    pending_set_unused(&stream->pending, true);
 }
 
 void lease_keepalive_message(struct grpc_call *call, struct slice bytes)
@@ -186,6 +187,7 @@ void lease_keepalive_message(struct grpc_call *call, struct slice bytes)
     struct server *server = rpc_server(call);
     struct keepalive *stream = container_of(pending_of(call), struct keepalive, pending);
     ProtobufCMessage *message = NULL;
+    pending_set_unused(&stream->pending, false);
     int rv = rpc_unpack_bytes(server, &etcdserverpb__lease_keep_alive_request__descriptor, bytes,
                               &message);
     if (rv != 0) {

@@ -329,6 +329,7 @@ static void on_message(struct grpc_call *call, struct slice bytes)
     struct watching *watching = watching_of(pending_of(call));
     struct mem *mem = watching->pending.server->env->mem;
     ProtobufCMessage *message = NULL;
+    pending_set_unused(&watching->pending, false);
     int rv = rpc_unpack_bytes(watching->pending.server, &etcdserverpb__watch_request__descriptor,
                               bytes, &message);
     if (rv != 0) {
@@ -442,6 +443,7 @@ static void on_start(struct grpc_call *call)
     interval_ns = interval_ns > 0 ? interval_ns : NOTIFY_NS;
     watching->notify_ns = interval_ns + rng_range(&watches->rng, 0, interval_ns / 10);
     pending_begin(&watching->pending, &hooks, call);
+    pending_set_unused(&watching->pending, true);
     leader_changed(&watching->pending);
 }
 

@@ -262,5 +262,25 @@ class LargeValues(Case):
         self.assertNotIn(CORRECT, said)
 
 
+class UnusedStreams(runs.Case):
+    def test_streams_without_a_request_are_no_leak_of_the_member(self):
+        """Go's client opens them so. Python's sends no headers before the first request."""
+        self.write("w.py", r"""import os, socket, time
+connection = socket.create_connection(os.environ["ETCDCTL_ENDPOINTS"].split("//")[1].split(":"))
+frame = lambda kind, flags, stream, body: len(body).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + body
+connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b""))
+for number, path in enumerate([b"/etcdserverpb.Lease/LeaseKeepAlive", b"/etcdserverpb.Watch/Watch"] * 8):
+    fields = {b":method": b"POST", b":scheme": b"http", b":path": path, b":authority": b"etcd",
+              b"content-type": b"application/grpc", b"te": b"trailers"}
+    block = b"".join(bytes([0, len(name)]) + name + bytes([len(value)]) + value for name, value in fields.items())
+    connection.sendall(frame(1, 4, 2 * number + 1, block))
+time.sleep(999)
+""")
+        file = self.scenario("w: {recovery-check: false}", more="until: 10s\nprobe: {put: 1s}")
+        command = "w=trap '' TERM; /usr/bin/python3 -S w.py"  # so the streams are open at the last entry
+        said = self.quorate("campaign", file, "--seeds", "1..1", "--rules", "--app", command)
+        self.assertRegex(said, r"upkeep/calls +1 ")
+
+
 if __name__ == "__main__":
     unittest.main()

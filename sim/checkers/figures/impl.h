@@ -218,8 +218,8 @@ bool app_watch_has_moved(const struct app_requests *all, size_t request, const c
                          int64_t time_ns, int64_t due_ns);
 /* Returns how many canceled watches of the group were not replaced in time. */
 int64_t app_harmful_cancellations(const struct journal *journal, size_t group, int64_t harmless_ns);
-/* Returns `serving` without the times in which the instance was still moving a watch, in time,
- * after the member that it had left knew a leader again. */
+/* Returns `serving` without the grace period of each moved watch. That period begins when the old
+ * member has a leader again, and applies only if the instance creates its new watch within it. */
 struct periods app_times_outside_moves(const struct journal *journal,
                                        const struct app_requests *all,
                                        const struct periods *serving, int64_t harmless_ns,

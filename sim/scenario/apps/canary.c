@@ -89,6 +89,18 @@ static void explain_missing_owner(const struct scenario *s, const struct canary 
     }
 }
 
+/* Returns why the command could hide a failure; NULL: it cannot. */
+static const char *flaw_of(struct slice request)
+{
+    if (check_script_ends_in_tee(request)) {
+        return "could not fail: " CHECK_SCRIPT_TEE_ERROR;
+    }
+    if (check_script_ignores_failure(request)) {
+        return "has a line with `&&` or `!` whose failure sh ignores; end it with `|| exit 1`";
+    }
+    return NULL;
+}
+
 size_t canaries_check_options(const struct app_commands *commands, const struct scenario *s,
                               struct position *first, struct buf *out)
 {
@@ -98,16 +110,16 @@ size_t canaries_check_options(const struct app_commands *commands, const struct 
         struct canary canary;
         (void)canary_parse(*text, &canary);
         const struct app_spec *owner = holdings_owner(s, canary.name);
-        const bool hides_failure = check_script_ends_in_tee(slice_str(canary.request));
-        if (owner != NULL && (tried & app_instances(owner)) == 0 && !hides_failure) {
+        const char *flaw = flaw_of(slice_str(canary.request));
+        if (owner != NULL && (tried & app_instances(owner)) == 0 && flaw == NULL) {
             tried |= app_instances(owner);
             continue;
         }
         *first = s->app_count > 0 ? s->apps[0].at : (struct position){1, 1};
         *first = owner != NULL ? owner->at : *first;
         buf_printf(out, "%s:%d:%d: --canary ", s->path, first->line, first->column);
-        if (hides_failure) {
-            buf_add_str(out, "could not fail: " CHECK_SCRIPT_TEE_ERROR "\n");
+        if (flaw != NULL) {
+            buf_printf(out, "%s\n", flaw);
         } else if (owner != NULL) {
             buf_printf(out, "is given twice for %s; one command can ask several things\n",
                        owner->name);

@@ -1,5 +1,6 @@
 #include "scenario/check_script.h"
 
+#include "base/macros.h"
 #include "base/text.h"
 #include "scenario/app.h"
 
@@ -37,12 +38,19 @@ static bool ends_in_tee(struct slice line)
     return is_tee && !(is_plain_text && slice_find(line, ';') < 0 && text_find(line, "&&") < 0);
 }
 
-/* Takes a line, with those that backslashes join to it. */
+static bool is_continued(struct slice line)
+{
+    line = text_trim(line);
+    return (line.len > 0 && line.ptr[line.len - 1] == '\\') ||
+           (line.len > 1 && slice_eq_str(slice_from(line, line.len - 2), "&&"));
+}
+
+/* Takes a line, with those that a backslash or && joins to it. */
 static struct slice take_command(struct slice *script)
 {
     const uint8_t *begin = script->ptr;
     struct slice line = text_line(script);
-    while (line.len > 0 && line.ptr[line.len - 1] == '\\' && script->len > 0) {
+    while (is_continued(line) && script->len > 0) {
         line = text_line(script);
     }
     return slice_of(begin, (size_t)(line.ptr - begin) + line.len);
@@ -55,4 +63,27 @@ bool check_script_ends_in_tee(struct slice script)
         found = ends_in_tee(take_command(&script));
     }
     return found;
+}
+
+static bool escapes_errexit(struct slice line)
+{
+    static const char *const conditions[] = {"if", "elif", "while", "until"};
+    struct slice rest = line;
+    const struct slice first = text_word(&rest);
+    bool is_handled = text_find(line, "||") >= 0 || slice_starts_with(first, "#");
+    for (size_t i = 0; i < COUNT(conditions); i++) {
+        is_handled |= slice_eq_str(first, conditions[i]);
+    }
+    return !is_handled && (slice_eq_str(first, "!") || text_find(line, "&&") >= 0);
+}
+
+bool check_script_ignores_failure(struct slice script)
+{
+    script = text_trim(script);
+    while (script.len > 0) {
+        if (escapes_errexit(take_command(&script)) && script.len > 0) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -49,6 +49,11 @@ class Verdicts(Case):
         self.check(self.file(CUT), "sulky", COMMAND + "\necho asked\n", code=UNMET)
         self.check(self.file(CUT), "correct", COMMAND + "\necho asked | tee /dev/null \\\n | grep asked\n")
 
+    def test_a_line_whose_failure_the_shell_ignores_is_refused(self):
+        for line in "false && true", "! true", "false &&\n true":
+            self.assertIn("|| exit 1", self.check(self.file(), canary=f"{line}\necho asked", code=2))
+        self.check(self.file(CUT), "sulky", f"{COMMAND} && true || exit 1\necho asked && true\n", code=UNMET)
+
     def test_a_campaign_needs_a_random_fault_after_the_first_success(self):
         file = self.file(more="nemesis: {partition: {mean-every: 500ms, for: 100ms..200ms}, calm: 4s}")
         for start, code in (4, UNDECIDED), (0, 0):

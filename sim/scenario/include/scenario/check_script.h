@@ -12,5 +12,7 @@
 const char *const *check_script_arguments(struct slice script, struct mem *mem);
 /* The exit code of a pipeline in sh is that of its last command, so such a line could not fail. */
 bool check_script_ends_in_tee(struct slice script);
+/* True if a line before the last is `A && B` or `! A`, whose failure `sh -e` ignores. */
+bool check_script_ignores_failure(struct slice script);
 
 #endif

@@ -1,6 +1,6 @@
 /* Each line is a word, six numbers, and two byte strings in hexadecimal. The calls are stored as
  * the events that made them, so the log is built in the usual way. Their first numbers are the time
- * and the index of the call. */
+ * and the index of the call. In a byte string, "78*900." stands for 900 times the byte 78. */
 #include "responses/serialized_calls.h"
 #include "responses/minimal_history.h"
 
@@ -10,7 +10,9 @@
 #include "base/text.h"
 #include "journal/incident.h"
 
-#define NUMBERS 6
+#define NUMBERS   6
+#define RUN_MIN   16        /* equal bytes that are written with their number */
+#define BYTES_MAX (1 << 30) /* of a byte string */
 
 struct line {
     int64_t n[NUMBERS];
@@ -26,18 +28,25 @@ static struct slice text_of(const char *text)
 static void add_hex(struct buf *out, struct slice bytes)
 {
     buf_add_u8(out, ' ');
-    for (size_t i = 0; i < bytes.len; i++) {
+    for (size_t i = 0; i < bytes.len;) {
+        size_t run = 1;
+        while (i + run < bytes.len && bytes.ptr[i + run] == bytes.ptr[i]) {
+            run++;
+        }
         buf_add_u8(out, (uint8_t) "0123456789abcdef"[bytes.ptr[i] >> 4]);
         buf_add_u8(out, (uint8_t) "0123456789abcdef"[bytes.ptr[i] & 15]);
+        if (run >= RUN_MIN) {
+            buf_printf(out, "*%zu.", run);
+        }
+        i += run >= RUN_MIN ? run : 1;
     }
 }
 
 static void add_line(struct buf *out, const char *word, struct line line)
 {
-    buf_add_str(out, word);
-    for (size_t i = 0; i < NUMBERS; i++) {
-        buf_printf(out, " %lld", (long long)line.n[i]);
-    }
+    buf_printf(out, "%s %lld %lld %lld %lld %lld %lld", word, (long long)line.n[0],
+               (long long)line.n[1], (long long)line.n[2], (long long)line.n[3],
+               (long long)line.n[4], (long long)line.n[5]);
     add_hex(out, line.first);
     add_hex(out, line.second);
     buf_add_u8(out, '\n');
@@ -107,6 +116,18 @@ static uint32_t *calls_by_order(const struct call_log *log, struct mem *mem)
     return calls;
 }
 
+static void add_queued(const struct call_log *log, uint32_t index, struct buf *bytes,
+                       struct buf *out)
+{
+    const struct call *q = &log->calls.items[index];
+    const bool has_empty_user = q->route->user != NULL && *q->route->user == '\0';
+    add_line(out, "queued",
+             (struct line){{q->queued_ns, index, q->route->client->number, q->previous,
+                            q->needs_leader, has_empty_user},
+                           call_bytes_read(q->request, bytes),
+                           text_of(call_methods[q->method]->path)});
+}
+
 void responses_store(const struct call_log *log, const struct responses_facts *facts,
                      struct buf *out)
 {
@@ -123,16 +144,12 @@ void responses_store(const struct call_log *log, const struct responses_facts *f
         add_line(out, "client",
                  (struct line){.n = {client->source}, .first = text_of(client->name)});
     }
-    for (uint32_t order = 1, queued = 0; order <= log->order; order++) {
+    uint32_t queued = 0;
+    for (uint32_t order = 1; order <= log->order; order++) {
         uint32_t i = calls[order];
         const struct call *c = &log->calls.items[i];
         for (; queued <= i; queued++) {
-            const struct call *q = &log->calls.items[queued];
-            add_line(out, "queued",
-                     (struct line){{q->queued_ns, queued, q->route->client->number, q->previous,
-                                    q->needs_leader},
-                                   call_bytes_read(q->request, &bytes),
-                                   text_of(call_methods[q->method]->path)});
+            add_queued(log, queued, &bytes, out);
         }
         if (order == c->sent_order) {
             bool down =
@@ -147,7 +164,7 @@ void responses_store(const struct call_log *log, const struct responses_facts *f
                                    text_of(c->route->user)});
         } else if (order == c->end_order) {
             add_line(out, "ended",
-                     (struct line){.n = {c->end_ns, i, c->end, c->status},
+                     (struct line){.n = {c->end_ns, i, c->end, c->status, c->was_interrupted},
                                    .first = call_bytes_read(c->answer, &bytes)});
         } else {
             add_line(out, "message",
@@ -155,6 +172,9 @@ void responses_store(const struct call_log *log, const struct responses_facts *f
                                    .first = call_bytes_read(m->bytes, &bytes)});
             m++;
         }
+    }
+    for (; queued < log->calls.count; queued++) {
+        add_queued(log, queued, &bytes, out);
     }
     add_line(out, "zero", (struct line){.n = {facts->zero_ns}});
     mem_free(out->mem, calls);
@@ -170,6 +190,7 @@ struct reading {
     ARRAY(struct responses_calm) calms;
     struct map down;    /* the times at which calls were sent to a member that did not run */
     struct map members; /* by the hash of an endpoint: the index of its member, plus 1 */
+    ARRAY(bool) has_empty_user; /* for each call; a gRPC proxy with a certificate has that user */
     struct incidents incidents;
     struct responses_split split;
     int64_t n[NUMBERS];
@@ -200,6 +221,15 @@ static bool read_hex(struct slice text, struct buf *out)
     for (uint64_t byte = 0; text.len >= 2 && slice_hex_to_u64(slice_of(text.ptr, 2), &byte) == 0;) {
         buf_add_u8(out, (uint8_t)byte);
         text = slice_from(text, 2);
+        if (text.len > 0 && text.ptr[0] == '*') {
+            uint64_t run = 0;
+            if (slice_to_u64(slice_from(slice_cut(&text, '.'), 1), &run) != 0 || run < RUN_MIN ||
+                run > BYTES_MAX || out->len + run > BYTES_MAX) {
+                return false;
+            }
+            memset(buf_reserve(out, run - 1), (int)byte, run - 1);
+            out->len += run - 1;
+        }
     }
     (void)buf_cstr(out);
     return text.len == 0;
@@ -216,7 +246,7 @@ static bool read_queued(struct reading *r)
                                  .call = identity(r->n[1]),
                                  .bytes = buf_slice(&r->first),
                                  .needs_leader = r->n[4] != 0};
-    for (size_t i = 0; i < METHOD_COUNT; i++) {
+    for (size_t i = 0; i < METHOD_COUNT && event.method == NULL; i++) {
         if (strcmp(call_methods[i]->path, buf_cstr(&r->second)) == 0) {
             event.method = call_methods[i];
         }
@@ -229,6 +259,7 @@ static bool read_queued(struct reading *r)
     struct observer *observer = &r->log.clients.items[r->n[2]]->observer;
     observer->call(observer, &event);
     r->log.calls.items[r->n[1]].previous = (uint32_t)r->n[3];
+    *ARRAY_PUSH(r->mem, r->has_empty_user) = r->n[5] != 0;
     return true;
 }
 
@@ -242,7 +273,8 @@ static bool read_event(struct reading *r, struct slice word)
     if (slice_eq_str(word, "sent")) {
         event.kind = CLIENT_SENT;
         event.endpoint = buf_cstr(&r->first);
-        event.user = r->second.len > 0 ? buf_cstr(&r->second) : NULL;
+        const bool has_user = r->second.len > 0 || r->has_empty_user.items[r->n[1]];
+        event.user = has_user ? buf_cstr(&r->second) : NULL;
         event.login = identity(r->n[2]);
         r->log.calls.items[r->n[1]].resumed_ns = r->n[4] != 0 ? INT64_MAX : 0;
         if (r->n[5] != 0) {
@@ -264,6 +296,7 @@ static bool read_event(struct reading *r, struct slice word)
     struct observer *observer =
         &r->log.clients.items[r->log.calls.items[r->n[1]].route->client->number]->observer;
     observer->call(observer, &event);
+    r->log.calls.items[r->n[1]].was_interrupted = event.kind == CLIENT_ABANDONED && r->n[4] != 0;
     return true;
 }
 

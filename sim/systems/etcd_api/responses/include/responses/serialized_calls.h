@@ -1,5 +1,6 @@
 /* The input of responses_check as text, so that a run which cannot be repeated can be checked
- * again, also by a later version. It has one cluster epoch and no faults of clocks. */
+ * again, also by a later version. It has one cluster epoch and no faults of clocks. Of a simulated
+ * run, such a text has only the calls, which `replay` lists. */
 #ifndef RESPONSES_SERIALIZED_CALLS_H
 #define RESPONSES_SERIALIZED_CALLS_H
 

@@ -15,12 +15,13 @@
 #define ID_BEGINS(start) "id BETWEEN " start " AND " start " || char(1114111)"
 #define KNOB(name)       "CASE WHEN json_valid(knobs) THEN json_extract(knobs, '$." name "') END"
 
-/* The private copy that was made last. A command reads a run in many calls, and would otherwise
- * copy and migrate the file for each of them. */
+/* The private copy that was made last, or the file of resultdb_keep_open. A command reads a run in
+ * many calls, and would otherwise copy and migrate the file for each of them. */
 static struct {
     sqlite3 *db;
     struct stat original;
-} last_copy;
+    bool keeps_any;
+} last_opened;
 
 static bool is_unchanged(const struct stat *a, const struct stat *b)
 {
@@ -31,24 +32,33 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
 static int open_file(const char *path, sqlite3 **db, struct buf *why)
 {
     struct stat status = {0};
-    if (stat(path, &status) == 0 && last_copy.db != NULL &&
-        is_unchanged(&status, &last_copy.original)) {
-        *db = last_copy.db;
+    if (stat(path, &status) == 0 && last_opened.db != NULL &&
+        is_unchanged(&status, &last_opened.original)) {
+        *db = last_opened.db;
         return 0;
     }
     const int err = resultdb_open_read_only(path, db, why);
-    if (err == 0 && resultdb_is_copy(*db)) {
-        sqlite3_close(last_copy.db);
-        last_copy.db = *db;
-        last_copy.original = status;
+    if (err == 0 && (last_opened.keeps_any || resultdb_is_copy(*db))) {
+        sqlite3_close(last_opened.db);
+        last_opened.db = *db;
+        last_opened.original = status;
     }
     return err;
 }
 
 static void close_file(sqlite3 *db)
 {
-    if (db != last_copy.db) {
+    if (db != last_opened.db) {
         sqlite3_close(db);
+    }
+}
+
+void resultdb_keep_open(bool keeps)
+{
+    last_opened.keeps_any = keeps;
+    if (!keeps && last_opened.db != NULL && !resultdb_is_copy(last_opened.db)) {
+        sqlite3_close(last_opened.db);
+        last_opened.db = NULL;
     }
 }
 
@@ -191,39 +201,122 @@ int resultdb_read_run(const char *path, const char *id, struct mem *mem, struct 
     return err;
 }
 
+struct resultdb_trace {
+    struct mem *mem;
+    sqlite3 *db;
+    sqlite3_stmt *all;
+    sqlite3_stmt *of_event;
+    int err;
+};
+
+#define LINES "SELECT time_ns, n, cause, node, kind, text FROM event WHERE "
+#define ROW_AT_END(direction)                                                                      \
+    "(SELECT rowid FROM event WHERE run = ?1 ORDER BY n " direction ", rowid " direction " LIMIT " \
+    "1)"
+
+struct resultdb_trace *resultdb_trace_open(const char *path, const struct resultdb_run *run,
+                                           struct mem *mem)
+{
+    /* The lines of a run are adjacent. With the index, SQLite would look up each, and sort them. */
+    /* clang-format off */
+    static const char all[] =
+        LINES "rowid BETWEEN " ROW_AT_END("ASC") " AND " ROW_AT_END("DESC")
+        " AND (?2 IS NULL OR instr(?2, kind) OR time_ns > ?3) AND +run = ?1 ORDER BY rowid";
+    /* clang-format on */
+    static const char of_event[] = LINES "run = ?1 AND n = ?2 ORDER BY rowid";
+    struct resultdb_trace *trace = mem_zalloc(mem, 1, sizeof(*trace));
+    struct buf why = {.mem = mem};
+    trace->mem = mem;
+    if (open_file(path, &trace->db, &why) != 0 ||
+        sqlite3_prepare_v2(trace->db, all, -1, &trace->all, NULL) != SQLITE_OK ||
+        sqlite3_prepare_v2(trace->db, of_event, -1, &trace->of_event, NULL) != SQLITE_OK ||
+        sqlite3_bind_int64(trace->all, 1, run->number) != SQLITE_OK ||
+        sqlite3_bind_int64(trace->of_event, 1, run->number) != SQLITE_OK) {
+        trace->err = ERR_IO;
+    }
+    buf_fini(&why);
+    return trace;
+}
+
+static void pass_lines(struct resultdb_trace *trace, sqlite3_stmt *query, int64_t until_ns,
+                       resultdb_line_fn *take, void *ctx)
+{
+    int step = SQLITE_DONE;
+    while (trace->err == 0 && (step = sqlite3_step(query)) == SQLITE_ROW) {
+        const struct resultdb_line line = {.time_ns = sqlite3_column_int64(query, 0),
+                                           .event = column_u64(query, 1),
+                                           .cause = column_u64(query, 2),
+                                           .node = resultdb_column_text(query, 3),
+                                           .kind = resultdb_column_text(query, 4),
+                                           .text = resultdb_column_text(query, 5)};
+        if (line.time_ns > until_ns) {
+            break;
+        }
+        take(ctx, &line);
+    }
+    if (step != SQLITE_ROW && step != SQLITE_DONE) {
+        trace->err = ERR_IO;
+    }
+    sqlite3_reset(query);
+}
+
+void resultdb_trace_until(struct resultdb_trace *trace, int64_t until_ns, const char *kinds,
+                          resultdb_line_fn *take, void *ctx)
+{
+    if (trace->err == 0) {
+        sqlite3_bind_text(trace->all, 2, kinds, -1, SQLITE_STATIC);
+        sqlite3_bind_int64(trace->all, 3, until_ns);
+        pass_lines(trace, trace->all, until_ns, take, ctx);
+    }
+}
+
+void resultdb_trace_of_event(struct resultdb_trace *trace, uint64_t event, resultdb_line_fn *take,
+                             void *ctx)
+{
+    if (trace->err == 0) {
+        sqlite3_bind_int64(trace->of_event, 2, (int64_t)event);
+        pass_lines(trace, trace->of_event, INT64_MAX, take, ctx);
+    }
+}
+
+int resultdb_trace_close(struct resultdb_trace *trace)
+{
+    const int err = trace->err;
+    sqlite3_finalize(trace->all);
+    sqlite3_finalize(trace->of_event);
+    close_file(trace->db);
+    mem_free(trace->mem, trace);
+    return err;
+}
+
+struct copied_lines {
+    struct mem *mem;
+    struct resultdb_line *items;
+    size_t count;
+    size_t most;
+};
+
+static void copy_line(void *ctx, const struct resultdb_line *line)
+{
+    struct copied_lines *copies = ctx;
+    if (copies->count < copies->most) {
+        struct resultdb_line *copy = &copies->items[copies->count++];
+        *copy = *line;
+        copy->node = text_copy(copies->mem, line->node);
+        copy->kind = text_copy(copies->mem, line->kind);
+        copy->text = text_copy(copies->mem, line->text);
+    }
+}
+
 int resultdb_read_lines(const char *path, const struct resultdb_run *run, struct mem *mem,
                         struct resultdb_line **lines, size_t *count)
 {
-    static const char sql[] = "SELECT time_ns, n, cause, node, kind, text FROM event "
-                              "WHERE run = ?1 ORDER BY rowid";
-    sqlite3 *db = NULL;
-    sqlite3_stmt *query = NULL;
-    struct buf why;
-    size_t n = 0;
-    buf_init(&why, mem);
     *lines = mem_zalloc(mem, run->events + 1, sizeof(**lines));
-    int err = open_file(path, &db, &why);
-    if (err == 0 && sqlite3_prepare_v2(db, sql, -1, &query, NULL) != SQLITE_OK) {
-        err = ERR_IO;
-    }
-    if (err == 0) {
-        sqlite3_bind_int64(query, 1, run->number);
-        while (n < run->events && sqlite3_step(query) == SQLITE_ROW) {
-            (*lines)[n++] =
-                (struct resultdb_line){.time_ns = sqlite3_column_int64(query, 0),
-                                       .event = (uint64_t)sqlite3_column_int64(query, 1),
-                                       .cause = (uint64_t)sqlite3_column_int64(query, 2),
-                                       .node = resultdb_column_copy(query, 3, mem),
-                                       .kind = resultdb_column_copy(query, 4, mem),
-                                       .text = resultdb_column_copy(query, 5, mem)};
-        }
-        err = n == run->events ? 0 : ERR_IO;
-    }
-    *count = n;
-    sqlite3_finalize(query);
-    close_file(db);
-    buf_fini(&why);
-    return err;
+    struct copied_lines copies = {.mem = mem, .items = *lines, .most = run->events};
+    struct resultdb_trace *trace = resultdb_trace_open(path, run, mem);
+    resultdb_trace_until(trace, INT64_MAX, NULL, copy_line, &copies);
+    *count = copies.count;
+    return resultdb_trace_close(trace) == 0 && copies.count == run->events ? 0 : ERR_IO;
 }
 
 /* Returns the first text that the query finds for the run (?1) and the name (?2), or "". */

@@ -154,7 +154,7 @@ int resultdb_open_read_only(const char *path, sqlite3 **db, struct buf *why)
         sqlite3_close(reader.db);
         reader = (struct resultdb){0};
         purpose = "";
-        err = resultdb_connect(path, SQLITE_OPEN_READONLY, &reader.db);
+        err = resultdb_connect(path, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, &reader.db);
         err = err == 0 ? prepare(&reader, path, &purpose) : resultdb_fail(&reader);
     }
     err = err == 0 ? resultdb_load_secrets(&reader) : err;

@@ -42,6 +42,10 @@ struct sqlite3;
  * `why` has the reason. */
 int resultdb_open_read_only(const char *path, struct sqlite3 **db, struct buf *why) MUST_CHECK;
 
+/* While this is on, the functions that take a path share one connection, which saves each of them
+ * milliseconds. The process must not fork meanwhile. */
+void resultdb_keep_open(bool keeps);
+
 /* Finds the run that `wanted` names, and sets *number. "" names the only run. Returns ERR_IO,
  * ERR_NOT_FOUND, or ERR_EXISTS if several runs match. */
 int resultdb_pick(struct sqlite3 *db, const char *wanted, int64_t *number) MUST_CHECK;
@@ -55,6 +59,20 @@ int resultdb_read_run(const char *path, const char *id, struct mem *mem, struct 
  * error. Returns ERR_IO or ERR_FORMAT. */
 int resultdb_read_lines(const char *path, const struct resultdb_run *run, struct mem *mem,
                         struct resultdb_line **lines, size_t *count) MUST_CHECK;
+
+/* Passes on lines of the run's trace in their order, without copies: the texts of a line last until
+ * `take` returns. After an error nothing is passed on, and resultdb_trace_close returns ERR_IO. */
+struct resultdb_trace;
+typedef void resultdb_line_fn(void *ctx, const struct resultdb_line *line);
+struct resultdb_trace *resultdb_trace_open(const char *path, const struct resultdb_run *run,
+                                           struct mem *mem);
+/* Ends before the first line after this time. Unless `kinds` is NULL, skips the lines whose kind
+ * is no part of that text. `take` may call resultdb_trace_of_event. */
+void resultdb_trace_until(struct resultdb_trace *trace, int64_t until_ns, const char *kinds,
+                          resultdb_line_fn *take, void *ctx);
+void resultdb_trace_of_event(struct resultdb_trace *trace, uint64_t event, resultdb_line_fn *take,
+                             void *ctx);
+int resultdb_trace_close(struct resultdb_trace *trace) MUST_CHECK;
 
 /* Returns the text of a row of table `artifact`; empty: the run has none with this name. */
 struct slice resultdb_read_artifact(const char *path, const struct resultdb_run *run,

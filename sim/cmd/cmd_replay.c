@@ -146,10 +146,12 @@ static int run(const struct command *command, int count, char **words)
     r.trace = r.trace || r.only != NULL || r.kinds != NULL || r.from_given;
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     r.mem = mem_pool_mem(pool);
+    resultdb_keep_open(true); /* until the replay starts a program */
     if (saved_run_open(r.db, named > 0 ? words[0] : NULL, r.mem, &r.kept, BUILD_ID,
                        cmd_messages()) == 0) {
         code = replay_run(&r);
     }
+    resultdb_keep_open(false);
     if (r.has_exec_failed) {
         (void)fflush(stdout);
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&r.exec_error));
@@ -178,6 +180,9 @@ static const struct option options[] = {
      .at = offsetof(struct replay, platforms.given),
      .text = "current path of an additional server binary that the run used"},
     APP_OPTIONS(struct replay, platforms.given),
+    {.name = "--simulate",
+     .at = offsetof(struct replay, simulate),
+     .text = "repeat and compare the run even if the file has the selected events or calls"},
     {.name = "--verbose",
      .at = offsetof(struct replay, verbose),
      .text = "print every step and state change, all metrics, and all the evidence for a failure"},
@@ -268,6 +273,8 @@ const struct command command_replay = {
             "libraries may produce a different run, which replay reports. A run with\n"
             "etcd, a store or an application replays only on its own architecture, x86-64 or\n"
             "arm64; on the other one, --trace prints its stored trace.\n\n"
+            "Selected events and calls are read from the file if it has them all, and the\n"
+            "binaries and applications have not changed. The output then says so.\n\n"
             "A run on real processes is not executed again. Its stored responses are\n"
             "rechecked, and its verdicts on steps, expectations and availability are "
             "kept.\n\n" STORED_COMMANDS_TEXT,

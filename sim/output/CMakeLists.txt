@@ -1,1 +1,1 @@
-quorate_module(output DEPS conclusion diagnosis figures journal resultdb LIBS secrets history manifest runbook_check)
+quorate_module(output DEPS conclusion diagnosis figures journal resultdb LIBS secrets history manifest responses runbook_check)

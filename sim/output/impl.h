@@ -61,6 +61,10 @@ size_t calls_left_out(const struct journal *journal);
 size_t stream_messages_left_out(const struct journal *journal);
 void save_calls(const struct journal *journal, struct resultdb *store, int64_t number);
 
+/* replay_facts.c: these append the text of an artifact, or nothing. */
+void write_replay_facts(const struct journal *journal, struct buf *out);
+void write_replay_calls(const struct journal *journal, struct buf *out);
+
 /* store_messages.c: returns the number of older messages that it has left out. */
 uint64_t save_messages(const struct journal *journal, struct resultdb *store, int64_t number);
 

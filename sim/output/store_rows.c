@@ -14,6 +14,7 @@
 #include "base/json.h"
 #include "base/probe.h"
 #include "journal/fault_ends.h"
+#include "output/replay_facts.h"
 #include "resultdb/privacy.h"
 
 #define OP_BYTES 128 /* size of a request's row in the database without its texts, in bytes */
@@ -552,6 +553,8 @@ void output_save(const struct journal *journal, const char *build, struct result
     save_artifact(&s, "recoveries", write_recoveries);
     save_artifact(&s, "no-space", write_no_space);
     save_artifact(&s, "remarks", write_remarks);
+    save_artifact(&s, REPLAY_FACTS_ARTIFACT, write_replay_facts);
+    save_artifact(&s, REPLAY_CALLS_ARTIFACT, write_replay_calls);
     save_probes(&s);
     save_metrics(&s);
     resultdb_rules_write(store, number, &journal->tally, true);

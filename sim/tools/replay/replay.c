@@ -99,16 +99,29 @@ static int tell(const struct replay *r, struct run *run)
     return replay_compare(r, run);
 }
 
-static const char *end_time(const struct replay *r, const struct run *run)
+static const char *time_text(const struct replay *r, const struct journal *journal, int64_t ns)
 {
     struct buf text = {.mem = r->mem};
-    format_time(run_journal(run), journal_now(run_journal(run)), &text);
+    format_time(journal, ns, &text);
     return buf_cstr(&text);
+}
+
+void replay_warn_of_end(const struct replay *r, const struct journal *journal, int64_t end_ns)
+{
+    messages_warn(r->messages, "the run ends at %ss, before --until",
+                  time_text(r, journal, end_ns));
+}
+
+bool replay_needs_live_run(const struct replay *r)
+{
+    return r->state != NULL || r->files != NULL || r->break_event != 0 || r->exec != NULL ||
+           r->debug != NULL;
 }
 
 /* Runs as far as the options ask. Returns 0, or an error after a message. */
 static int advance(const struct replay *r, struct run *run)
 {
+    const struct journal *journal = run_journal(run);
     if (r->debug != NULL) {
         const struct debug_options options = {
             r->debug, r->gdb_script, r->until_ns != INT64_MAX ? r->until_ns : DEBUG_FROM_START};
@@ -124,7 +137,7 @@ static int advance(const struct replay *r, struct run *run)
             return 0;
         }
         messages_error(r->messages, "the run ends at %ss; --exec needs an earlier --until",
-                       end_time(r, run));
+                       time_text(r, journal, journal_now(journal)));
         return ERR_USAGE;
     }
     if (r->until_ns < r->kept.run.until_ns) {
@@ -132,7 +145,7 @@ static int advance(const struct replay *r, struct run *run)
     }
     run_go(run);
     if (r->until_ns != INT64_MAX && run_summary(run).until_ns != r->until_ns) {
-        messages_warn(r->messages, "the run ends at %ss, before --until", end_time(r, run));
+        replay_warn_of_end(r, journal, journal_now(journal));
     }
     return 0;
 }
@@ -185,8 +198,17 @@ int replay_run(struct replay *r)
     if (saved_run_is_foreign(&r->kept) && replay_can_show_stored_trace(r)) {
         return replay_show_foreign_trace(r, &print);
     }
+    struct stored_selection stored;
+    const bool is_stored = stored_selection_find(r, &stored);
+    if (is_stored && replay_inputs_seem_unchanged(r)) {
+        return stored_selection_print(r, &stored, &print);
+    }
+    resultdb_keep_open(false);
     if (saved_run_choose_platform(&r->kept, &r->platforms, r->mem, r->messages) != 0) {
         return EXIT_INVALID;
+    }
+    if (is_stored && replay_opened_inputs_are_unchanged(r)) {
+        return stored_selection_print(r, &stored, &print);
     }
     if (r->calls) {
         return repeat_for_calls(r);
@@ -223,11 +245,7 @@ int replay_run(struct replay *r)
         return EXIT_INVALID;
     }
     call_printer_flush(&both, INT64_MAX);
-    line_warn_unseen(&print, r->messages);
-    if (print.seen > 0 && print.printed == 0) {
-        messages_error(r->messages, "none of the %llu lines matches these members, kinds and times",
-                       (unsigned long long)print.seen);
-    }
+    line_warn_unmatched(&print, r->messages);
     bool is_whole = r->exec == NULL && run_summary(run).until_ns == r->kept.run.until_ns;
     saved_run_compare_files(&r->kept, run, is_whole, r->mem);
     int code = r->exec != NULL ? execute(r, run) : tell(r, run);

@@ -27,24 +27,6 @@ static struct run_calls stored_calls(const struct replay *r)
     return calls;
 }
 
-static int print_stored_lines(const struct replay *r, struct line_printer *print)
-{
-    struct call_printer both = call_printer_of(print, r->mem);
-    if (saved_run_is_real(&r->kept)) {
-        both.calls = stored_calls(r);
-    }
-    struct resultdb_line *lines = NULL;
-    size_t count = 0;
-    int err = resultdb_read_lines(r->db, &r->kept.run, r->mem, &lines, &count);
-    for (const struct resultdb_line *l = lines; l < lines + count && l->time_ns <= r->until_ns;
-         l++) {
-        const struct run_line line = {l->time_ns, l->event, 0, l->node, l->kind, l->text, ""};
-        both.sink.line(&both.sink, &line);
-    }
-    call_printer_flush(&both, r->until_ns);
-    return err;
-}
-
 /* Lists the stored failures that do not come from the answers, and returns their worst verdict.
  * They rest on what polling and the steps have shown at each moment, which is not stored. */
 static enum verdict other_verdicts(const struct replay *r, enum verdict stored, struct buf *out)
@@ -155,11 +137,10 @@ int replay_show_stored(const struct replay *r, struct line_printer *print)
     const struct resultdb_run *run = &r->kept.run;
     struct buf out = {.mem = r->mem};
     enum verdict verdict = saved_run_verdict(&r->kept);
-    if (r->state != NULL || r->files != NULL || r->break_event != 0 || r->exec != NULL ||
-        r->debug != NULL) {
-        messages_error(r->messages,
-                       "--exec, --debug, --files, --state and --break need a simulated run; this "
-                       "one was on %s",
+    if (r->simulate || replay_needs_live_run(r)) {
+        messages_error(r->messages, "%s a simulated run; this one was on %s",
+                       r->simulate ? "--simulate needs"
+                                   : "--exec, --debug, --files, --state and --break need",
                        run->server);
         return EXIT_INVALID;
     }
@@ -167,8 +148,7 @@ int replay_show_stored(const struct replay *r, struct line_printer *print)
         const struct run_calls calls = stored_calls(r);
         return calls.log != NULL ? replay_list_calls(r, &calls) : EXIT_INVALID;
     }
-    if (r->trace && print_stored_lines(r, print) != 0) {
-        messages_error(r->messages, "%s: the trace cannot be read", r->db);
+    if (r->trace && replay_print_stored_lines(r, stored_calls(r), print) != 0) {
         return EXIT_INVALID;
     }
     if (!r->trace && !r->verbose) {
@@ -186,14 +166,12 @@ int replay_show_stored(const struct replay *r, struct line_printer *print)
 /* True if the options only ask for lines of the trace, and the results file has them. */
 bool replay_can_show_stored_trace(const struct replay *r)
 {
-    return r->trace && r->kept.run.events > 0 && r->state == NULL && r->files == NULL &&
-           r->break_event == 0 && r->exec == NULL && r->debug == NULL;
+    return r->trace && r->kept.run.events > 0 && !r->simulate && !replay_needs_live_run(r);
 }
 
 int replay_show_foreign_trace(const struct replay *r, struct line_printer *print)
 {
-    if (print_stored_lines(r, print) != 0) {
-        messages_error(r->messages, "%s: the trace cannot be read", r->db);
+    if (replay_print_stored_lines(r, (struct run_calls){0}, print) != 0) {
         return EXIT_INVALID;
     }
     messages_add(r->output, "replay:  the stored trace; this run can only be repeated on %s\n",

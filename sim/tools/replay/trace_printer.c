@@ -36,10 +36,30 @@ static void warn_unseen(const char *option, const char *list, uint64_t seen,
     }
 }
 
-void line_warn_unseen(const struct line_printer *p, struct messages *messages)
+void line_warn_unmatched(const struct line_printer *p, struct messages *messages)
 {
     warn_unseen("--only", p->only, p->only_seen, messages);
     warn_unseen("--kinds", p->kinds, p->kinds_seen, messages);
+    if (p->seen > 0 && p->printed == 0) {
+        messages_error(messages, "none of the %llu lines matches these members, kinds and times",
+                       (unsigned long long)p->seen);
+    }
+}
+
+bool line_has_unmatched(const struct line_printer *p)
+{
+    struct messages warnings = {.prefix = "", .text.mem = p->scratch->mem};
+    line_warn_unmatched(p, &warnings);
+    const bool has_some = warnings.text.len > 0;
+    buf_fini(&warnings.text);
+    return has_some;
+}
+
+bool line_is_selected(const struct line_printer *p, const struct run_line *line)
+{
+    return (!p->timed || line->time_ns >= p->from_ns) &&
+           (p->kinds == NULL || line_listed(p->kinds, line->kind)) &&
+           (p->only == NULL || line_listed(p->only, *line->node != '\0' ? line->node : "world"));
 }
 
 void line_print(struct run_sink *sink, const struct run_line *line)
@@ -48,9 +68,7 @@ void line_print(struct run_sink *sink, const struct run_line *line)
     p->seen++;
     p->only_seen |= places_of(p->only, *line->node != '\0' ? line->node : "world");
     p->kinds_seen |= places_of(p->kinds, line->kind);
-    if ((p->only != NULL && !line_listed(p->only, *line->node != '\0' ? line->node : "world")) ||
-        (p->kinds != NULL && !line_listed(p->kinds, line->kind)) ||
-        (p->timed && line->time_ns < p->from_ns)) {
+    if (!line_is_selected(p, line)) {
         return;
     }
     buf_clear(p->scratch);

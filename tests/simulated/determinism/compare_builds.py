@@ -84,7 +84,9 @@ def result_rows(path: pathlib.Path) -> Iterator[str]:
         db.text_factory = lambda text: text.decode(errors="replace")
         for (table,) in db.execute("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name").fetchall():
             columns = [f'"{row[1]}"' for row in db.execute(f"PRAGMA table_info({table})") if row[1] not in VARYING_FIELDS]
-            rows = [f"{table}: {row}" for row in db.execute(f"SELECT {', '.join(columns)} FROM {table}")]
+            # Only the build that has written these artifacts reads them.
+            shared = " WHERE name NOT LIKE 'replay-%'" if table == "artifact" else ""
+            rows = [f"{table}: {row}" for row in db.execute(f"SELECT {', '.join(columns)} FROM {table}{shared}")]
             if table == "probe":  # its rows are in the order in which the linker has placed the modules
                 rows.sort()
             yield from rows[:ROWS_SHOWN]

@@ -40,7 +40,7 @@ class Fates(BaseCase):
         self.assertGreater(min(self.heartbeats("n3", 1.51, 1.69)), 100)
         self.assertEqual(set(self.heartbeats("n3", 2.01, 2.29)), {None})
 
-        trace = self.stdout("replay", "--db", "r.db", "--kinds", "raft")
+        trace = self.stdout("replay", "--db", "r.db", "--simulate", "--kinds", "raft")
         self.assertIn("the same run as recorded", trace)
         append = re.search(r"(#\d+ n1 -> n2 MsgApp: term \d+, entry (\d+) of term \d+ after \d+ of term \d+, commit \d+); sent",
                            trace[re.search(r"^ +0\.10", trace, re.M).start():])

@@ -77,7 +77,8 @@ class Repeats(Case):
         said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500",
                             "--flag", "cors=http://a:1,http://b:2", "--verbose", code=1)
         self.assertEqual(trace_hash(self.printed(said, "again:", 1, "--verbose")), trace_hash(said))
-        self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*the same run as recorded")
+        self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*not simulated")
+        self.assertRegex(self.printed(said, "logs:", 1, "--simulate"), r"(?s)n2 +log .*the same run as recorded")
         self.quorate("report", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], "-o", "pages")
         with open(os.path.join(self.dir, "pages/index.html")) as page:
             self.assertRegex(page.read(), r"(?s)>ctl-2 to n1<.*>Txn .*>The cause: members diverge at revision 5")

@@ -21,6 +21,7 @@ quorate_python_tests(advice.py integration QUICK Outages Etcd EXTENDED Membershi
 quorate_python_tests(earlier_releases.py quick INTEGRATION Etcd)
 quorate_python_tests(results_files.py quick)
 quorate_python_tests(conclusions.py quick)
+quorate_python_tests(selections.py quick INTEGRATION Etcd Applications)
 quorate_python_tests(explanations.py quick INTEGRATION Etcd)
 quorate_python_tests(timeline_facts.py quick INTEGRATION Etcd Applications)
 quorate_python_tests(failed_warm_ups.py integration)

@@ -118,7 +118,7 @@ until: 4s"""
 
     def test_a_dropped_message_leaves_its_connection_intact_and_the_run_repeats(self):
         self.quorate("run", self.plain(self.STORY), *SIMULATED, "--tls", "--twice", "--db", "results.db")
-        said = self.quorate("replay", "--db", "results.db", "--kinds", "raft,log")
+        said = self.quorate("replay", "--db", "results.db", "--simulate", "--kinds", "raft,log")
         self.assertIn("the same run as recorded", said)
         self.assertIn("https://10.0.0.2:2380", said)
         self.assertRegex(said, r"(?s)n1 -> n2 MsgApp[^\n]*dropped by a fault.*n1 -> n2 MsgApp[^\n]*received after \d+(\.\d+)?ms")

@@ -15,6 +15,7 @@ struct replay {
     /* --until: the time of the timeline at which the repetition ends; INT64_MAX: at the end of the
      * recorded run */
     int64_t until_ns;
+    bool simulate; /* also if the results file has all that is asked for */
     bool verbose;
     bool calls;
     bool json;

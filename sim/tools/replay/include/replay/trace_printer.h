@@ -22,8 +22,11 @@ struct line_printer {
 };
 
 void line_print(struct run_sink *sink, const struct run_line *line);
-/* Warns of each word of `only` and `kinds` that no line had. */
-void line_warn_unseen(const struct line_printer *p, struct messages *messages);
+bool line_is_selected(const struct line_printer *p, const struct run_line *line);
+/* Warns of each word of `only` and `kinds` that no line had, and if no line was printed. */
+void line_warn_unmatched(const struct line_printer *p, struct messages *messages);
+/* True if that function would warn. */
+bool line_has_unmatched(const struct line_printer *p);
 /* True if the word is in the list, which is separated by commas. */
 bool line_listed(const char *list, const char *word);
 

@@ -4,7 +4,8 @@
 -- Shards that share a file begin one after the other, but are of one night.
 CREATE TEMP TABLE night_attempt AS
 SELECT rowid AS place, * FROM attempt
-WHERE age < 2 AND campaign IN (SELECT campaign FROM attempt WHERE age = 0);
+WHERE age < 2 AND campaign IN (SELECT campaign FROM attempt WHERE age = 0) ORDER BY rowid;
+CREATE INDEX temp.night_attempt_by_test ON night_attempt (test);
 
 -- "age" is NULL if the run belongs to no attempt, like one of `quorate run`.
 CREATE TEMP TABLE named_run AS
@@ -107,6 +108,7 @@ SELECT example, runs, seeds, is_tonight, identifier, verdict, status, is_tolerat
             ELSE '' END AS state
 FROM facts
 WHERE state IS NOT NULL OR is_tonight OR is_open OR NOT (is_superseded OR is_closed IS 1);
+CREATE INDEX temp.listed_failure_by_test ON listed_failure (test);
 
 -- The queries of reports/queries read these in place of tested_run and tested_failure. Reruns would
 -- distort their rates.

@@ -31,8 +31,10 @@ void outcome_read(struct report_file *file, struct report *r)
         o->summary = rows_copy(query, 2, r->mem);
         buf_add_str(&o->lines, rows_copy(query, 3, r->mem));
     }
+    /* The view tested_failure has these rows too, but reads all runs. */
     query = rows_of(file,
-                    "SELECT max(status) FROM tested_failure WHERE run = ? "
+                    "SELECT max(status) FROM run r JOIN failure f USING (run) WHERE run = ? AND "
+                    "r.fingerprint <> '' AND (status <> '' OR f.fingerprint = r.fingerprint) "
                     "GROUP BY run HAVING min(status IN ('accepted', 'inherited'))",
                     r->number);
     while (rows_next(query)) {

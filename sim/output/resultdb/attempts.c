@@ -15,13 +15,25 @@ static int age_others(struct resultdb *store, const struct resultdb_start *start
         resultdb_text(start->campaign), resultdb_int((int64_t)start->shard),
         resultdb_text(start->test), resultdb_int((int64_t)start->options),
         resultdb_text(start->scenarios), resultdb_int(start->resumes));
-    return err != 0
-               ? err
-               : RESULTDB_EXECUTE(store,
-                                  "UPDATE attempt SET age = 1 WHERE age = 0 AND (? OR rowid < "
-                                  "(SELECT max(rowid) FROM attempt WHERE age = " RESULTDB_SUPERSEDED
-                                  "))",
-                                  resultdb_int(start->begins_night));
+    if (err != 0 || start->begins_night) {
+        return err != 0 ? err : resultdb_sql(store, "UPDATE attempt SET age = 1 WHERE age = 0");
+    }
+    return resultdb_sql(store,
+                        "UPDATE attempt SET age = 1 WHERE age = 0 AND rowid < "
+                        "(SELECT max(rowid) FROM attempt WHERE age = " RESULTDB_SUPERSEDED ")");
+}
+
+/* After the first test of a suite, only the earlier attempts of this test can have such rows. */
+static int drop_superseded_not_run(struct resultdb *store, const struct resultdb_start *start)
+{
+    if (*start->test == '\0' || start->begins_night) {
+        return resultdb_sql(store, "DELETE FROM not_run WHERE attempt NOT IN (SELECT attempt FROM "
+                                   "attempt WHERE age < " RESULTDB_SUPERSEDED ")");
+    }
+    return RESULTDB_EXECUTE(store,
+                            "DELETE FROM not_run WHERE attempt IN (SELECT attempt FROM attempt "
+                            "WHERE test = ? AND +age = " RESULTDB_SUPERSEDED ")",
+                            resultdb_text(start->test));
 }
 
 static int take_over_runs(struct resultdb *store, const struct resultdb_start *start,
@@ -50,10 +62,7 @@ int resultdb_attempt_begin(struct resultdb *store, const struct resultdb_start *
                              resultdb_text(start->campaign), resultdb_int((int64_t)start->shard));
     }
     err = err == 0 ? age_others(store, start) : err;
-    if (err == 0) {
-        err = resultdb_sql(store, "DELETE FROM not_run WHERE attempt NOT IN (SELECT attempt FROM "
-                                  "attempt WHERE age < " RESULTDB_SUPERSEDED ")");
-    }
+    err = err == 0 ? drop_superseded_not_run(store, start) : err;
     /* Shards share their goals, so these can go only when all of them are superseded. */
     if (err == 0 && !start->resumes) {
         err = RESULTDB_EXECUTE(store,

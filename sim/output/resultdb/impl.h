@@ -76,6 +76,8 @@ const char *resultdb_column_copy(sqlite3_stmt *row, int column, struct mem *mem)
  * or ERR_FORMAT for a file of another kind or of a newer version, and record the failure. */
 int resultdb_read_version(struct resultdb *store, int64_t *version);
 int resultdb_migrate(struct resultdb *store);
+/* suite_indexes.c: adds the indexes of a file with a suite, unless it has them. */
+int resultdb_index_suites(struct resultdb *store);
 /* migrations: each is called within that transaction. */
 int resultdb_migrate_to_2(struct resultdb *store);
 int resultdb_migrate_to_3(struct resultdb *store);

@@ -251,6 +251,13 @@ static int count_contents(struct resultdb *store, struct resultdb_merged *merged
     return err;
 }
 
+static int add_indexes(struct resultdb *store)
+{
+    int64_t has_suite = 0;
+    const int err = resultdb_ask(store, "SELECT EXISTS (SELECT 1 FROM other.test)", &has_suite);
+    return err == 0 && has_suite != 0 ? resultdb_index_suites(store) : err;
+}
+
 static int copy_attached(struct resultdb *store, const char *path, struct resultdb_merged *merged)
 {
     if (is_own_file(store, path)) {
@@ -259,6 +266,7 @@ static int copy_attached(struct resultdb *store, const char *path, struct result
     resultdb_inherit_privacy(store);
     int err = resultdb_start_transaction(store);
     err = err == 0 ? store->err : err; /* no run is copied without its secrets */
+    err = err == 0 ? add_indexes(store) : err;
     err = err == 0 ? copy_all(store, merged) : err;
     err = err == 0 ? count_contents(store, merged) : err;
     err = err == 0 ? resultdb_case_tables_copy(store) : err;

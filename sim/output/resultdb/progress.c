@@ -81,5 +81,5 @@ int resultdb_sums_copy(struct resultdb *store)
 {
     return resultdb_sql(store, "DELETE FROM main.progress WHERE " IS_TAKEN "; "
                                "INSERT INTO main.progress SELECT * FROM other.progress "
-                               "WHERE " IS_TAKEN);
+                               "WHERE " IS_TAKEN " ORDER BY rowid");
 }

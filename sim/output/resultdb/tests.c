@@ -54,16 +54,43 @@ int resultdb_tests_write(struct resultdb *store, const struct resultdb_test *row
 {
     static const char clear[] =
         "CREATE TEMP TABLE failed_test AS SELECT * FROM test "
-        "WHERE verdict NOT IN ('pass', '" RESULTDB_ELSEWHERE "'); DELETE FROM test; "
+        "WHERE verdict NOT IN ('pass', '" RESULTDB_ELSEWHERE "'); "
+        "CREATE INDEX temp.failed_test_by_name ON failed_test (name); DELETE FROM test; "
         "DELETE FROM test_result; DELETE FROM test_case";
     int err = resultdb_start_transaction(store);
     err = err == 0 ? resultdb_sql(store, clear) : err;
+    err = err == 0 ? resultdb_index_suites(store) : err;
     for (size_t i = 0; i < count && err == 0; i++) {
         err = write_row(store, &rows[i]);
         err = err == 0 && rows[i].result != NULL ? write_result(store, &rows[i]) : err;
     }
     return resultdb_end_transaction(store,
                                     err == 0 ? resultdb_sql(store, "DROP TABLE failed_test") : err);
+}
+
+int resultdb_test_update(struct resultdb *store, const struct resultdb_test *row)
+{
+    const struct resultdb_value suite = resultdb_text(row->suite);
+    const struct resultdb_value shard = resultdb_u64(row->shard);
+    const struct resultdb_value name = resultdb_text(row->name);
+    int err = resultdb_start_transaction(store);
+    if (err == 0) {
+        err = RESULTDB_EXECUTE(store,
+                               "UPDATE test SET verdict = ?, summary = ?, details = ?, "
+                               "has_campaign = ? WHERE suite = ? AND shard = ? AND name = ?",
+                               resultdb_text(row->verdict), resultdb_slice(row->summary),
+                               resultdb_slice(row->details), resultdb_int(row->has_campaign), suite,
+                               shard, name);
+    }
+    const bool is_found = sqlite3_changes(store->db) > 0;
+    if (err == 0 && is_found) {
+        err = RESULTDB_EXECUTE(store,
+                               "DELETE FROM test_result WHERE suite = ? AND shard = ? AND name = ?",
+                               suite, shard, name);
+        err = err == 0 ? write_result(store, row) : err;
+    }
+    err = resultdb_end_transaction(store, err);
+    return err == 0 && !is_found ? ERR_NOT_FOUND : err;
 }
 
 int resultdb_tests_note(struct resultdb *store, int64_t *count)
@@ -138,14 +165,15 @@ static int join_case(struct resultdb *store, const struct resultdb_test *whole,
                             resultdb_int((int64_t)c->skipped), resultdb_int(c->time_ns));
 }
 
+/* With `+`, SQLite uses the index of names instead of scanning the suite. */
 int resultdb_test_join(struct resultdb *store, const struct resultdb_test *whole)
 {
     static const char sql[] =
         "UPDATE test SET verdict = iif(shard = first, ?2, verdict), "
         "summary = iif(shard = first, ?3, ''), details = iif(shard = first, coalesce(?4, ''), '') "
         "FROM (SELECT min(shard) AS first FROM test "
-        "WHERE name = ?1 AND suite = ?5 AND verdict <> '" RESULTDB_ELSEWHERE "') "
-        "WHERE name = ?1 AND suite = ?5 AND verdict <> '" RESULTDB_ELSEWHERE "'";
+        "WHERE name = ?1 AND +suite = ?5 AND verdict <> '" RESULTDB_ELSEWHERE "') "
+        "WHERE name = ?1 AND +suite = ?5 AND verdict <> '" RESULTDB_ELSEWHERE "'";
     int err = resultdb_start_transaction(store);
     if (err == 0) {
         err = RESULTDB_EXECUTE(store, sql, resultdb_text(whole->name),

@@ -1,4 +1,6 @@
 /* Gives the verdict of campaigns whose shards were merged into one results file. */
+#include <stdlib.h>
+
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/text.h"
@@ -592,7 +594,7 @@ struct merged_result merged_check(struct resultdb *store, const struct resultdb_
     return result;
 }
 
-/* The rows of one test. */
+/* The rows of the test of one campaign. */
 struct test_rows {
     const struct merged_campaign *campaign;
     char suite[32];
@@ -601,10 +603,23 @@ struct test_rows {
     bool differ; /* they say something that the campaign does not */
 };
 
+/* In the order of the campaigns, which are sorted by their tests. */
+struct test_rows_list {
+    struct test_rows *items;
+    size_t count;
+};
+
+static int compare_with_test(const void *name, const void *rows)
+{
+    return strcmp(name, ((const struct test_rows *)rows)->campaign->test);
+}
+
 static void take_test_row(void *ctx, const struct resultdb_test *row)
 {
-    struct test_rows *rows = ctx;
-    if (strcmp(row->name, rows->campaign->test) != 0) {
+    const struct test_rows_list *all = ctx;
+    struct test_rows *rows =
+        bsearch(row->name, all->items, all->count, sizeof(*rows), compare_with_test);
+    if (rows == NULL) {
         return;
     }
     rows->differ |= rows->count++ > 0 && strcmp(rows->suite, row->suite) != 0;
@@ -615,33 +630,39 @@ static void take_test_row(void *ctx, const struct resultdb_test *row)
     fmt(rows->suite, sizeof(rows->suite), "%s", row->suite);
 }
 
-/* The shards keep their own texts unless the sums of one campaign cover all of them. */
-static int join_test(struct resultdb *store, const struct merged_result *result,
-                     const struct merged_campaign *c)
+static bool has_all_sums(const struct merged_campaign *c)
 {
-    struct test_rows rows = {.campaign = c};
-    if (c->sums == NULL || c->sums->of_test == NULL || c->sums->is_part ||
-        c->verdict == VERDICT_UNFINISHED) {
-        return 0;
+    return c->sums != NULL && c->sums->of_test != NULL && !c->sums->is_part &&
+           c->verdict != VERDICT_UNFINISHED;
+}
+
+/* The shards keep their own texts unless the sums of one campaign cover all of them. */
+static void join_tests(struct resultdb *store, const struct merged_result *result, struct buf *out)
+{
+    const size_t count = result->campaigns.count;
+    struct test_rows_list all = {mem_zalloc(out->mem, count + 1, sizeof(*all.items)), count};
+    for (size_t i = 0; i < count; i++) {
+        struct test_rows *rows = &all.items[i];
+        rows->campaign = &result->campaigns.items[i];
+        if (i > 0 && compare_with_test(rows->campaign->test, &rows[-1]) == 0) {
+            rows->differ = rows[-1].differ = true;
+        }
     }
-    ARRAY_EACH (other, result->campaigns) {
-        rows.differ |= other != c && strcmp(other->test, c->test) == 0;
+    const int err = resultdb_tests_merged(store, take_test_row, &all);
+    ARRAY_EACH (rows, all) {
+        const bool joins = !rows->differ && rows->count == rows->shards;
+        if (has_all_sums(rows->campaign) &&
+            (err != 0 || (joins && test_sums_store(store, rows->suite, rows->campaign) != 0))) {
+            buf_printf(out, "test %s: its totals cannot be stored: %s\n", rows->campaign->test,
+                       resultdb_error(store));
+        }
     }
-    const int err = resultdb_tests_merged(store, take_test_row, &rows);
-    if (err != 0 || rows.differ || rows.count != rows.shards) {
-        return err;
-    }
-    return test_sums_store(store, rows.suite, c);
+    mem_free(out->mem, all.items);
 }
 
 void merged_conclude(struct resultdb *store, struct merged_result *result, struct buf *out)
 {
-    ARRAY_EACH (c, result->campaigns) {
-        if (join_test(store, result, c) != 0) {
-            buf_printf(out, "test %s: its totals cannot be stored: %s\n", c->test,
-                       resultdb_error(store));
-        }
-    }
+    join_tests(store, result, out);
     result->verdict = worse(result->verdict, check_suites(store, result, out));
     result->exit = result->is_undecided && !verdict_fails(result->verdict)
                        ? BASELINE_UNTESTED

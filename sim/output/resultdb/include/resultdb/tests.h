@@ -64,6 +64,8 @@ typedef void resultdb_test_fn(void *ctx, const struct resultdb_test *row);
 /* Replaces all rows. Returns 0 or ERR_IO. */
 int resultdb_tests_write(struct resultdb *store, const struct resultdb_test *rows,
                          size_t count) MUST_CHECK;
+/* Gives one of those rows its result. Returns 0, ERR_IO, or ERR_NOT_FOUND if the file lacks it. */
+int resultdb_test_update(struct resultdb *store, const struct resultdb_test *row) MUST_CHECK;
 /* Passes on the rows of the suites of which resultdb_merge has seen a shard since the file was
  * opened, sorted by suite and shard. Removes those of other suites if there are any such rows.
  * Returns 0 or ERR_IO. */

@@ -8,6 +8,7 @@
 #include "host_inputs.h"
 #include "inputs/certificate_date.h"
 #include "inputs/etcd_config.h"
+#include "inputs/known_servers.h"
 #include "inputs/options.h"
 #include "manifest/chart.h"
 #include "runner/runner.h"
@@ -46,7 +47,7 @@ static int read_programs(struct target *target, struct text_list given, struct b
                          struct messages *messages)
 {
     for (size_t i = 0; i < given.count; i++) {
-        if (target_add_program(target, slice_str(given.items[i]), run_find_target, why) != 0) {
+        if (target_add_program(target, slice_str(given.items[i]), known_servers_find, why) != 0) {
             messages_blame(messages, "--program", i);
             return ERR_USAGE;
         }
@@ -95,7 +96,7 @@ static int read_variables(struct target *target, const struct platforms *platfor
 static int find_server(const char *name, struct target *target, struct buf *why,
                        struct messages *messages)
 {
-    const int err = run_find_target(name, target, why);
+    const int err = known_servers_find(name, target, why);
     if (err != 0) {
         messages_blame(messages, "--on", 0);
     }

@@ -13,6 +13,11 @@ void suite_open_test(struct suite *suite, struct suite_test *test);
 /* To be called when all tests are open. Appends an error for each application that none would run.
  */
 void suite_check_applications(struct suite *suite);
+/* Closes a test that waits for its turn, unless it is costly or impossible to open it again. */
+void suite_suspend_test(struct suite_test *test);
+/* Opens such a test again, without messages. Returns false if its scenarios have changed, or after
+ * adding errors to its details. */
+bool suite_resume_test(const struct suite *suite, struct suite_test *test);
 void suite_close_test(struct suite_test *test);
 
 /* suite_run.c */
@@ -31,8 +36,17 @@ int suite_begin_outputs(struct suite *suite) MUST_CHECK;
 /* For a suite that cannot begin. The results file stays, because a refused option may have named
  * another place for the outputs. */
 void suite_withdraw_reports(const struct suite *suite);
-/* Writes the JUnit report and the verdicts in the results file as they stand now, in case that this
- * process is killed. */
+/* These write the results as they stand now. Unless `changed` is NULL, no other test has changed
+ * since the last call. */
+void suite_save_verdicts(struct suite *suite, const struct suite_test *changed);
+void suite_save_junit(struct suite *suite);
+
+/* suite_interim.c */
+/* Writes the JUnit report and all verdicts in the results file. */
 void suite_save(struct suite *suite);
+/* To be called when a test is over. */
+void suite_save_test(struct suite *suite, const struct suite_test *test);
+/* Replaces the suite's meters by ones that also write the JUnit report when it is due. */
+void suite_watch_progress(struct suite *suite);
 
 #endif

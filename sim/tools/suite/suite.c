@@ -5,10 +5,16 @@
 #include <unistd.h>
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "inputs/known_servers.h"
 #include "messages/user_files.h"
 #include "scenario/diagnostics.h"
+
+#define NAME_COLUMNS_MAX 24
+/* Each test forks its workers, and a fork takes longer with the memory of each open test. */
+#define OPEN_TESTS_MAX 32
 
 /* The file names programs to
  * execute, so the search ends at the top of a checkout, and takes no file of another user from
@@ -90,8 +96,8 @@ void suite_select(struct suite *suite, const char *const *wanted, size_t count)
                                         .causes_json = empty,
                                         .junit = empty,
                                         .json = empty};
-            buf_add_str(&test->summary,
-                        "the suite was killed, could not begin, or is still running");
+            suite->name_columns =
+                MAX(suite->name_columns, MIN(strlen(entry->name), NAME_COLUMNS_MAX));
         } else {
             *ARRAY_PUSH(suite->mem, suite->unselected) = entry->name;
         }
@@ -136,8 +142,13 @@ void suite_refuse(struct suite *suite)
 void suite_open(struct suite *suite)
 {
     const bool is_parsed = suite->errors.len == 0;
+    suite_watch_progress(suite);
+    known_servers_begin(suite->mem);
     for (size_t i = 0; i < suite->tests.count && is_parsed; i++) {
         suite_open_test(suite, &suite->tests.items[i]);
+        if (suite->tests.count > OPEN_TESTS_MAX && suite->errors.len == 0) {
+            suite_suspend_test(&suite->tests.items[i]);
+        }
     }
     if (suite->errors.len == 0) {
         suite_check_applications(suite);
@@ -149,4 +160,5 @@ void suite_close(struct suite *suite)
     for (size_t i = 0; i < suite->tests.count; i++) {
         suite_close_test(&suite->tests.items[i]);
     }
+    known_servers_end();
 }

@@ -1,9 +1,11 @@
 /* Gives the settings of a test to the options of `campaign` or `runbook`, and their errors a place
  * in the file. */
 #define _DEFAULT_SOURCE
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/each.h"
+#include "base/hash.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "impl.h"
@@ -315,8 +317,8 @@ static const char *find_scenario(struct suite *suite, const struct suite_test *t
                                  const struct suite_path *item)
 {
     const char *other = NULL;
-    const char *own = find_own(item->text, &other, suite->mem);
-    const char *shipped = find_shipped(item->text, suite->mem);
+    const char *own = find_own(item->text, &other, mem_pool_mem(test->pool));
+    const char *shipped = find_shipped(item->text, mem_pool_mem(test->pool));
     struct buf text = {.mem = suite->mem};
     if (other != NULL) {
         buf_printf(&text, "this name has two meanings; write %s%s or %s", other,
@@ -399,6 +401,20 @@ static bool uses(const struct suite_test *test, const struct suite_setting *sett
                                   slice_of(setting->value, strcspn(setting->value, "=")));
 }
 
+static void note_used_settings(struct suite_test *test, struct mem *mem)
+{
+    const struct suite_entry *e = test->entry;
+    test->is_used = mem_zalloc(mem, e->settings.count + 1, sizeof(bool));
+    for (size_t i = 0; i < e->settings.count; i++) {
+        test->is_used[i] = uses(test, &e->settings.items[i]);
+    }
+}
+
+static bool is_used(const struct suite_test *test, const struct suite_setting *setting)
+{
+    return test->is_used[setting - test->entry->settings.items];
+}
+
 static uint64_t key_of(const struct suite_setting *setting)
 {
     return (uint64_t)setting->at.line << 32 | (uint64_t)setting->at.column;
@@ -414,7 +430,7 @@ void suite_check_applications(struct suite *suite)
     map_init(&settled, suite->mem);
     ARRAY_EACH (test, suite->tests) {
         ARRAY_EACH (setting, test->entry->settings) {
-            if (setting->is_default && (suite->unselected.count > 0 || uses(test, setting))) {
+            if (setting->is_default && (suite->unselected.count > 0 || is_used(test, setting))) {
                 (void)map_put(&settled, key_of(setting), suite);
             }
         }
@@ -422,7 +438,7 @@ void suite_check_applications(struct suite *suite)
     ARRAY_EACH (test, suite->tests) {
         ARRAY_EACH (setting, test->entry->settings) {
             if (setting->is_default ? map_get(&settled, key_of(setting)) == NULL
-                                    : !uses(test, setting)) {
+                                    : !is_used(test, setting)) {
                 add_error(suite, test, setting->at,
                           slice_str(is_replicas(setting) ? REPLICAS_ADVICE : advice));
                 (void)map_put(&settled, key_of(setting), suite);
@@ -446,12 +462,22 @@ static void check_command(struct suite *suite, const struct suite_test *test)
     }
 }
 
-void suite_open_test(struct suite *suite, struct suite_test *test)
+/* Tests -----------------------------------------------------------------------------------------*/
+
+/* Later messages have no place in the file. */
+static void show_messages(const struct suite *suite, struct suite_test *test)
+{
+    test->messages->prefix = suite->messages->prefix;
+    test->messages->show = suite->messages->show;
+}
+
+/* Returns false if its options are refused. Errors are in suite->errors. */
+static bool open_test(struct suite *suite, struct suite_test *test)
 {
     const struct suite_entry *e = test->entry;
     struct buf said = {.mem = suite->mem};
     if (!open_options(suite, test)) {
-        return;
+        return false;
     }
     if (test->messages->text.len > 0) {
         messages_add(suite->messages, "%s: %s", e->name, buf_cstr(&test->messages->text));
@@ -459,22 +485,95 @@ void suite_open_test(struct suite *suite, struct suite_test *test)
     }
     check_command(suite, test);
     explain_env(suite, e);
-    test->checksum = apps_of(test)->checksum;
     if (!e->is_runbook) {
         test->campaign = campaign_new(mem_pool_mem(test->pool), &test->command->line.options);
     }
     ARRAY_EACH (item, e->scenarios) {
         add_scenario(suite, test, item);
     }
-    /* Later messages have no place in the file. */
-    test->messages->prefix = suite->messages->prefix;
-    test->messages->show = suite->messages->show;
+    show_messages(suite, test);
     if (!e->is_runbook &&
         (campaign_add_included(test->campaign, &said) != 0 ||
          campaign_check_unreached(test->campaign, &said) != 0 ||
          (test->command->each_call.is_given && each_call_check(test->campaign, &said) != 0))) {
         add_error(suite, test, e->at, buf_slice(&said));
     }
+    return true;
+}
+
+static uint64_t size_of(const struct suite_test *test)
+{
+    uint64_t scenarios = 0;
+    if (test->campaign == NULL) {
+        return 0;
+    }
+    while (campaign_scenario(test->campaign, scenarios) != NULL) {
+        scenarios++;
+    }
+    const struct campaign_options *options = &test->command->line.options;
+    return scenarios * (options->seed_last - options->seed_first + 1);
+}
+
+static uint64_t hash_scenarios(const struct suite_test *test)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; test->entry->scenarios.count > 0 && scenario_at(test, i) != NULL; i++) {
+        const struct slice text = scenario_at(test, i)->text;
+        hash = hash64(text.ptr, text.len, hash);
+    }
+    return hash;
+}
+
+void suite_open_test(struct suite *suite, struct suite_test *test)
+{
+    if (open_test(suite, test)) {
+        test->checksum = apps_of(test)->checksum;
+    }
+    if (suite->errors.len == 0) {
+        test->size = size_of(test);
+        test->scenarios_hash = hash_scenarios(test);
+        note_used_settings(test, suite->mem);
+    }
+}
+
+/* Opening reads the whole of an image, and renders a chart. A pipe can be read only once. */
+static bool can_open_again(const struct suite_test *test)
+{
+    if (apps_of(test)->image_count > 0 || members_are_pods(&apps_of(test)->member)) {
+        return false;
+    }
+    const struct text_list paths = find_paths(test->entry, mem_pool_mem(test->pool));
+    ARRAY_EACH (path, paths) {
+        struct stat about;
+        if (stat(*path, &about) == 0 && !S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void suite_suspend_test(struct suite_test *test)
+{
+    if (can_open_again(test)) {
+        suite_close_test(test);
+    }
+}
+
+bool suite_resume_test(const struct suite *suite, struct suite_test *test)
+{
+    if (test->pool != NULL) {
+        return true;
+    }
+    struct messages repeated = {.prefix = "", .text.mem = suite->mem};
+    struct suite quiet = *suite;
+    quiet.messages = &repeated;
+    quiet.errors = (struct buf){.mem = suite->mem};
+    quiet.file.errors = (typeof(quiet.file.errors)){0};
+    (void)open_test(&quiet, test);
+    show_messages(suite, test);
+    buf_fini(&repeated.text);
+    buf_add_slice(&test->details, buf_slice(&quiet.errors));
+    return quiet.errors.len == 0 && hash_scenarios(test) == test->scenarios_hash;
 }
 
 void suite_close_test(struct suite_test *test)

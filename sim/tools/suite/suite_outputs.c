@@ -9,6 +9,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "base/text_list.h"
+#include "campaign/clock.h"
 #include "campaign/junit.h"
 #include "impl.h"
 #include "messages/exit_codes.h"
@@ -17,10 +18,9 @@
 #include "pages/report_dir.h"
 #include "pages/report_pages.h"
 
-#define NAME_COLUMNS_MAX 24
-#define RULE_COLUMNS     80
-#define LABEL_COLUMNS    9
-#define WIDTH            100
+#define RULE_COLUMNS  80
+#define LABEL_COLUMNS 9
+#define WIDTH         100
 
 static const char *join(const char *dir, const char *name, struct mem *mem)
 {
@@ -168,6 +168,12 @@ static const char *result_of(const struct suite_test *test)
     return test->is_elsewhere ? RESULTDB_ELSEWHERE : verdict_name(test->verdict);
 }
 
+static struct slice summary_of(const struct suite_test *test)
+{
+    return test->is_over ? buf_slice(&test->summary)
+                         : slice_str("the suite was killed, could not begin, or is still running");
+}
+
 static struct slice details_of(const struct suite_test *test)
 {
     return text_trim(buf_slice(&test->details));
@@ -180,7 +186,7 @@ static void add_single_case(const struct suite_test *test, struct buf *out)
     struct junit_suite s = junit_begin(test->entry->name, out->mem);
     s.added_flags = test->added_flags;
     if (test->is_elsewhere || test->verdict != VERDICT_PASS) {
-        buf_add_slice(&s.message, buf_slice(&test->summary));
+        buf_add_slice(&s.message, summary_of(test));
         buf_add_slice(&s.text, details_of(test));
     }
     if (test->is_elsewhere) {
@@ -226,70 +232,101 @@ static uint64_t identity_of(const struct suite *suite)
     return hash;
 }
 
-static int store_verdicts(const struct suite *suite, struct buf *why)
+static struct resultdb_test row_named(const struct suite *suite, const char *name)
 {
     const struct campaign_options *options = &suite->line.options;
+    return (struct resultdb_test){
+        .suite = suite->identity, .shard = options->shard, .shards = options->shards, .name = name};
+}
+
+/* The row points to `result`, which this sets. */
+static struct resultdb_test row_of(const struct suite *suite, const struct suite_test *test,
+                                   struct resultdb_test_result *result)
+{
+    struct resultdb_test row = row_named(suite, test->entry->name);
+    *result = test->result;
+    result->project = suite->project_name;
+    row.result = result;
+    row.verdict = result_of(test);
+    row.summary = summary_of(test);
+    if (test->lacks_results && test->verdict == VERDICT_PASS) {
+        row.verdict = verdict_name(VERDICT_UNFINISHED);
+        row.summary = slice_str("its runs have passed, but some results were not written");
+    }
+    row.details = details_of(test);
+    row.has_campaign = !test->entry->is_runbook && test->result.runs > 0;
+    return row;
+}
+
+static int write_all_verdicts(struct suite *suite, struct resultdb *store)
+{
     ARRAY(struct resultdb_test) rows = {0};
-    struct resultdb *store = NULL;
-    char identity[17];
-    fmt(identity, sizeof(identity), "%016llx", (unsigned long long)identity_of(suite));
-    struct resultdb_test row = {
-        .suite = identity, .shard = options->shard, .shards = options->shards};
     struct resultdb_test_result *results =
         mem_zalloc(suite->mem, suite->tests.count + 1, sizeof(*results));
+    fmt(suite->identity, sizeof(suite->identity), "%016llx",
+        (unsigned long long)identity_of(suite));
     if (suite->errors.len > 0) {
+        struct resultdb_test row = row_named(suite, suite->file_name);
         results[suite->tests.count] = SUITE_NO_RESULT;
         results[suite->tests.count].project = suite->project_name;
         row.result = &results[suite->tests.count];
-        row.name = suite->file_name;
         row.verdict = verdict_name(VERDICT_UNFINISHED);
         row.summary = slice_str("it has errors, so nothing was run");
         row.details = text_trim(buf_slice(&suite->errors));
         *ARRAY_PUSH(suite->mem, rows) = row;
     }
     ARRAY_EACH (test, suite->tests) {
-        struct resultdb_test_result *result = &results[test - suite->tests.items];
-        *result = test->result;
-        result->project = suite->project_name;
-        row.result = result;
-        row.name = test->entry->name;
-        row.verdict = result_of(test);
-        row.summary = buf_slice(&test->summary);
-        if (test->lacks_results && test->verdict == VERDICT_PASS) {
-            row.verdict = verdict_name(VERDICT_UNFINISHED);
-            row.summary = slice_str("its runs have passed, but some results were not written");
-        }
-        row.details = details_of(test);
-        row.has_campaign = !test->entry->is_runbook && test->result.runs > 0;
-        *ARRAY_PUSH(suite->mem, rows) = row;
+        *ARRAY_PUSH(suite->mem, rows) = row_of(suite, test, &results[test - suite->tests.items]);
     }
     ARRAY_EACH (name, suite->unselected) {
-        row.name = *name;
-        row.verdict = NULL;
-        row.result = NULL;
-        *ARRAY_PUSH(suite->mem, rows) = row;
+        *ARRAY_PUSH(suite->mem, rows) = row_named(suite, *name);
     }
-    int err = resultdb_open(options->db, suite->mem, &store, why);
-    if (err == 0) {
-        err = resultdb_tests_write(store, rows.items, rows.count);
-        buf_printf(why, "%s: the verdicts of the tests are not in it: %s", options->db,
-                   resultdb_error(store));
-        resultdb_close(store);
-    }
+    const int err = resultdb_tests_write(store, rows.items, rows.count);
     mem_free(suite->mem, rows.items);
     mem_free(suite->mem, results);
     return err;
 }
 
-void suite_save(struct suite *suite)
+/* Another suite that shares the file may have replaced the rows. */
+static int write_verdicts(struct suite *suite, const struct suite_test *changed,
+                          struct resultdb *store)
+{
+    if (changed == NULL || *suite->identity == '\0') {
+        return write_all_verdicts(suite, store);
+    }
+    struct resultdb_test_result result;
+    const struct resultdb_test row = row_of(suite, changed, &result);
+    const int err = resultdb_test_update(store, &row);
+    return err == ERR_NOT_FOUND ? write_all_verdicts(suite, store) : err;
+}
+
+void suite_save_verdicts(struct suite *suite, const struct suite_test *changed)
+{
+    const char *path = suite->line.options.db;
+    struct buf why = {.mem = suite->mem};
+    struct resultdb *store = NULL;
+    int err = resultdb_open(path, suite->mem, &store, &why);
+    if (err == 0) {
+        err = write_verdicts(suite, changed, store);
+        buf_printf(&why, "%s: the verdicts of the tests are not in it: %s", path,
+                   resultdb_error(store));
+        resultdb_close(store);
+    }
+    if (messages_report(suite->messages, err, &why) != 0) {
+        suite->has_output_error = true;
+        *suite->identity = '\0';
+    }
+    buf_fini(&why);
+}
+
+void suite_save_junit(struct suite *suite)
 {
     struct buf text = {.mem = suite->mem};
-    suite->has_output_error |=
-        messages_report(suite->messages, store_verdicts(suite, &text), &text) != 0;
-    buf_clear(&text);
     write_junit(suite, &text);
     ci_reports_write_interim(&suite->reports, &text, suite->messages);
     buf_fini(&text);
+    suite->unreported = 0;
+    suite->reported_ns = campaign_clock_ns();
 }
 
 static void annotate_errors(struct suite *suite)
@@ -341,11 +378,7 @@ static void annotate_tests(struct suite *suite)
 void suite_write_line(const struct suite *suite, const struct suite_test *test, struct buf *out)
 {
     const long long tenths = (long long)(test->wall_ns / (SEC_NS / 10));
-    size_t width = 0;
-    ARRAY_EACH (other, suite->tests) {
-        width = MAX(width, MIN(strlen(other->entry->name), NAME_COLUMNS_MAX));
-    }
-    buf_printf(out, "%-10s %-*s %4lld.%llds  %.*s\n", result_of(test), (int)width,
+    buf_printf(out, "%-10s %-*s %4lld.%llds  %.*s\n", result_of(test), (int)suite->name_columns,
                test->entry->name, tenths / 10, tenths % 10, (int)test->summary.len,
                (const char *)test->summary.ptr);
 }

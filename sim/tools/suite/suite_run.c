@@ -149,23 +149,22 @@ static bool run_runbook(struct suite *suite, struct suite_test *test, struct tur
     return !c->is_interrupted;
 }
 
-static uint64_t size_of(const struct suite_test *test)
+/* Returns false after a signal. */
+static bool run_test(struct suite *suite, struct suite_test *test, struct turn *turn)
 {
-    uint64_t scenarios = 0;
-    if (test->campaign == NULL) {
-        return 0;
+    if (!suite_resume_test(suite, test)) {
+        buf_add_str(&test->summary, "not run: its files have changed since the suite began");
+        return true;
     }
-    while (campaign_scenario(test->campaign, scenarios) != NULL) {
-        scenarios++;
-    }
-    const struct campaign_options *options = &test->command->line.options;
-    return scenarios * (options->seed_last - options->seed_first + 1);
+    return test->runbook != NULL ? run_runbook(suite, test, turn) : run_campaign(suite, test, turn);
 }
 
 static int compare_sizes(const void *a, const void *b, void *ctx)
 {
+    const struct suite_test *one = a;
+    const struct suite_test *other = b;
     (void)ctx;
-    return (size_of(a) > size_of(b)) - (size_of(a) < size_of(b));
+    return (one->size > other->size) - (one->size < other->size);
 }
 
 /* The verdict of a runbook needs its whole table, so the shards take the runbooks in turn. */
@@ -202,14 +201,12 @@ void suite_run(struct suite *suite)
             text_printf(suite->mem, "[%zu/%zu] %s", i + 1, suite->tests.count, test->entry->name);
         turn.left_ns = limit_ns > 0 ? limit_ns - (now_ns - start_ns) : 0;
         turn.tests_left = suite->tests.count - i;
-        buf_clear(&test->summary);
         if (!goes_on) {
             buf_add_str(&test->summary, "not run: a signal has stopped the suite");
         } else if (limit_ns > 0 && turn.left_ns <= 0) {
             buf_add_str(&test->summary, "not run: --time was over; allow more, or use shards");
         } else if (!test->is_elsewhere) {
-            goes_on = test->runbook != NULL ? run_runbook(suite, test, &turn)
-                                            : run_campaign(suite, test, &turn);
+            goes_on = run_test(suite, test, &turn);
         }
         if (test->is_elsewhere) {
             buf_clear(&test->summary);
@@ -220,7 +217,8 @@ void suite_run(struct suite *suite)
             suite_close_test(test);
         }
         suite->has_output_error |= test->lacks_results;
-        suite_save(suite);
+        test->is_over = true;
+        suite_save_test(suite, test);
         suite->on_result(suite, test);
     }
     suite->blame.is_interrupted = !goes_on;

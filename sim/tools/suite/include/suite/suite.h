@@ -3,6 +3,7 @@
  *   suite.c          finds and reads the file, and selects the tests
  *   suite_open.c     checks the options and scenarios of each test
  *   suite_run.c      runs the tests, and divides the time among them
+ *   suite_interim.c  keeps the outputs up to date meanwhile
  *   suite_outputs.c  the summary, the results file and the reports
  *   suite_causes.c   finds the faults that new failures need */
 #ifndef SUITE_SUITE_H
@@ -23,15 +24,20 @@
 struct suite_test {
     struct added_flags added_flags;
     const struct suite_entry *entry;
-    uint64_t checksum; /* of its programs, once it was opened */
+    /* What suite_open_test has found. */
+    uint64_t checksum; /* of its programs */
+    uint64_t scenarios_hash;
+    uint64_t size; /* the runs of its campaign; 0 for a runbook */
+    bool *is_used; /* for each setting; see suite_check_applications */
     /* From suite_open_test until the test has run, or with new failures until the end: a campaign
-     * with its command, or a runbook. */
+     * with its command, or a runbook. A large suite closes it until its turn. */
     struct mem_pool *pool;
     struct messages *messages;
     struct campaign_command *command;
     struct campaign *campaign;
     struct runbook_command *runbook;
     /* The result. A test that has not run is unfinished. */
+    bool is_over;       /* it has had its turn, and so has a summary */
     bool is_elsewhere;  /* other shards have all of its runs */
     bool is_refused;    /* none of its scenarios can run */
     bool is_annotated;  /* its campaign has added an error to suite.annotations */
@@ -71,7 +77,11 @@ struct suite {
     bool keeps_results;       /* --db was given */
     bool has_output_error;
     bool has_explained_env;
-    struct buf errors; /* in the file or its tests, which keep all tests from running */
+    size_t name_columns; /* in the lines with the results */
+    char identity[17];   /* under which the results file has all verdicts; "": it lacks some */
+    size_t unreported;   /* tests that have ended since the JUnit report was written */
+    int64_t reported_ns; /* when that was, by campaign_clock_ns */
+    struct buf errors;   /* in the file or its tests, which keep all tests from running */
     ARRAY(struct suite_test) tests; /* the selected ones */
     ARRAY(const char *) unselected;
     struct annotations annotations;

@@ -2,7 +2,6 @@
 #define _DEFAULT_SOURCE
 #include "run.h"
 
-#include <sys/resource.h>
 #include <time.h>
 
 #include "base/assert.h"
@@ -11,6 +10,7 @@
 #include "base/macros.h"
 #include "base/probe.h"
 #include "base/text.h"
+#include "child/cpu_time.h"
 #include "diagnosis/diagnosis.h"
 #include "facts/flags.h"
 #include "hosts/hosts.h"
@@ -257,13 +257,8 @@ static int64_t clock_ns(clockid_t id)
  * members that have ended; real members have the metric servers.cpu_ns instead. */
 static int64_t cpu_ns(const struct run *run)
 {
-    struct rusage usage = {0};
-    if (journal_can(run->journal, HAS_VIRTUAL_TIME)) {
-        getrusage(RUSAGE_CHILDREN, &usage);
-    }
-    return clock_ns(CLOCK_PROCESS_CPUTIME_ID) +
-           (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * SEC_NS +
-           (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1000;
+    return journal_can(run->journal, HAS_VIRTUAL_TIME) ? cpu_time_ns()
+                                                       : clock_ns(CLOCK_PROCESS_CPUTIME_ID);
 }
 
 void run_start_clocks(struct run *run)

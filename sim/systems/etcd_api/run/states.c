@@ -3,6 +3,11 @@
  * Leases expire and late requests arrive while the members are read, so one reading proves nothing.
  * A difference counts if three readings in a row show the same two values: then the second reading
  * of each side lies between two of the other side, which has not changed meanwhile. */
+#define _GNU_SOURCE /* for mremap */
+#include <sys/mman.h>
+
+#include "base/assert.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "cluster/scripts.h"
 #include "impl.h"
@@ -91,18 +96,40 @@ void auditing_compare_later(struct auditing *a, size_t member, enum difference_k
 
 /* Reading ---------------------------------------------------------------------------------------*/
 
+/* A database lies in a mapping of its own, because bbolt grows its file by 16 MiB at once, and
+ * pages that were never written cost nothing there. */
+struct database_file {
+    uint8_t *bytes;
+    size_t len;
+    size_t cap;
+};
+
 static int take_piece(void *data, const char *path, uint64_t offset, struct slice bytes)
 {
-    struct buf *file = data;
+    struct database_file *file = data;
     if (strcmp(path, "db") != 0) {
         return 0;
     }
-    if (offset > file->len) {
-        memset(buf_reserve(file, offset - file->len), 0, offset - file->len);
-        file->len = offset;
+    file->len = offset + bytes.len;
+    if (file->len > file->cap) {
+        const size_t cap = MAX(file->len, 2 * file->cap);
+        file->bytes = file->cap > 0 ? mremap(file->bytes, file->cap, cap, MREMAP_MAYMOVE)
+                                    : mmap(NULL, cap, PROT_READ | PROT_WRITE,
+                                           MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        ASSERT(file->bytes != MAP_FAILED);
+        file->cap = cap;
     }
-    buf_add_slice(file, bytes);
+    if (bytes.len > 0) {
+        memcpy(file->bytes + offset, bytes.ptr, bytes.len);
+    }
     return 0;
+}
+
+static void database_file_fini(const struct database_file *file)
+{
+    if (file->cap > 0) {
+        munmap(file->bytes, file->cap);
+    }
 }
 
 static bool has_databases(const struct auditing *a)
@@ -117,7 +144,7 @@ const struct member_state *auditing_read_database(struct auditing *a, size_t mem
     const char *given = member_view_flag(m->view, a->cluster->flags, "data-dir");
     const char *directory =
         text_printf(journal->mem, "%s/member/snap", given != NULL ? given : m->data);
-    struct buf file = {.mem = a->mem};
+    struct database_file file = {0};
     struct buf why = {.mem = a->mem};
     /* What an injected fault has done to the file is no finding; what the member serves of it is.
      */
@@ -125,11 +152,12 @@ const struct member_state *auditing_read_database(struct auditing *a, size_t mem
         !machine_disk_is(m->host, DISK_IS_WELL) ||
         machine_disk_has_damaged(m->host, text_printf(journal->mem, "%s/db", directory)) ||
         machine_read_files(m->host, directory, take_piece, &file) != 0 || file.len == 0) {
+        database_file_fini(&file);
         return NULL;
     }
     struct member_state *state = member_state_new(a->mem);
-    bool valid = a->inspector->read_database(buf_slice(&file), state, &why);
-    buf_fini(&file);
+    bool valid = a->inspector->read_database(slice_of(file.bytes, file.len), state, &why);
+    database_file_fini(&file);
     journal->audit.stored |= bit(member);
     if (!valid) {
         const char *what = text_printf(journal->mem, "the database of %s is corrupt: %s",

@@ -6,6 +6,8 @@ about: |
   with that token, and the member refuses it. The watch of etcdctl stays open, and gets no more events.
 members: [n1]
 flags: {auth-token: "jwt,sign-method=HS256,priv-key=/etc/hosts,ttl=1s", bcrypt-cost: 4}
+# The proxy of etcd 3.4 repeats the refused request at once until the run ends. A slow network makes that cheap.
+machines: {latency: 20ms}
 apps:
   proxy: {tool: grpc-proxy}
   watcher: {tool: etcdctl, running: 0, user: "root:secret", commands: watch, endpoints: proxy}

@@ -94,7 +94,8 @@ bool scenario_has_same_setup(const struct scenario *a, const struct scenario *b)
 {
     static const char *const compared_apart[] = {"scenario", "about",   "vary", "timeline", "until",
                                                  "expect",   "reaches", "apps", NULL};
-    return are_equal(a->root, b->root, compared_apart) && a->known_delay_ns == b->known_delay_ns &&
+    return are_equal(a->root, b->root, compared_apart) && a->leader_given == b->leader_given &&
+           a->leader == b->leader && a->known_delay_ns == b->known_delay_ns &&
            have_same_apps(a, b) && have_same_members(a, b) && have_same_limits(a, b) &&
            have_same_reaches(a, b);
 }
@@ -107,6 +108,14 @@ static bool have_same_label(const struct step *a, const struct step *b)
     return a->round == b->round && strcmp(a->label, b->label) == 0;
 }
 
+void step_mark_edit(struct step *step, const char *what, const char *value, struct mem *mem)
+{
+    struct tree *source = tree_copy_map(step->source, mem);
+    source->keys[source->count] = tree_text(mem, source->at, what);
+    source->items[source->count++] = tree_text(mem, source->at, value);
+    step->source = source;
+}
+
 size_t scenario_next_different_step(const struct scenario *a, const struct scenario *b, size_t from)
 {
     size_t i = 0;
@@ -117,7 +126,8 @@ size_t scenario_next_different_step(const struct scenario *a, const struct scena
         if (!have_same_label(one, two)) {
             break;
         }
-        if (i >= from && (one->at.line != two->at.line ||
+        if (i >= from && (one->at.line != two->at.line || one->duration.low != two->duration.low ||
+                          one->duration.high != two->duration.high ||
                           !points_are_equal(&one->trigger.point, &two->trigger.point) ||
                           !are_equal(one->source, two->source, no_keys))) {
             return i;

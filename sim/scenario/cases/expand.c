@@ -306,7 +306,7 @@ static void gather(struct gathering *g, const struct tree *t)
 
 static struct tree *without(struct expansion *e, const struct tree *map, const char *key)
 {
-    struct tree *out = map_copy(e->p, map);
+    struct tree *out = tree_copy_map(map, e->p->mem);
     (void)map_take(out, key);
     return out;
 }
@@ -401,7 +401,7 @@ static void gather_firings(struct gathering *g, const struct tree *t)
     const struct firings f = firings_read(e->p, expand(e, t));
     g->repeats = t->at;
     for (; e->round <= f.count && g->count <= SCENARIO_STEPS_MAX; e->round++) {
-        struct tree *step = map_copy(e->p, expand(e, t));
+        struct tree *step = tree_copy_map(expand(e, t), e->p->mem);
         firing_make(e->p, step, &f, e->round);
         gather(g, usual_step(e->p, step));
         g->items[g->count - 1].is_firing = true;

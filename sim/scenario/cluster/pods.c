@@ -106,7 +106,7 @@ const struct tree *pods_take_size(struct expansion *e, const struct tree *root)
     p->s->replicas = p->replicas != 0 ? p->replicas : MAX(POD_REPLICAS_USUAL, p->s->min_replicas);
     const size_t count = MAX(p->s->replicas, p->s->min_replicas);
     e->size = size_values(p, members->at, count);
-    struct tree *sized = map_copy(p, root);
+    struct tree *sized = tree_copy_map(root, p->mem);
     for (size_t i = 0; i < sized->count; i++) {
         if (sized->items[i] == members) {
             sized->items[i] = pod_names(p, members->at, 0, count);

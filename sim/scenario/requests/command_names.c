@@ -338,7 +338,7 @@ struct tree *command_read_names(struct parser *p, struct step_reading *r)
 {
     struct naming n = {.p = p, .r = r, .ctl = &r->step->action.ctl};
     struct ctl_action *ctl = n.ctl;
-    struct tree *step = map_copy(p, r->step->source);
+    struct tree *step = tree_copy_map(r->step->source, p->mem);
     const char *first = ctl->words[0].parts[0].text;
     if (ctl->word_count > 1 && is_among_words(first, " etcdctl quoratectl etcdutl ") &&
         (r->refusal == NULL || !expects_complaint(&n, r->refusal, ""))) {

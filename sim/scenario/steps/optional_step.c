@@ -25,11 +25,7 @@ bool step_survives_heal(const struct step *step)
 void step_set_optional(struct step *step, bool is_optional, struct mem *mem)
 {
     const struct tree *source = step->source;
-    struct tree *copy = mem_alloc(mem, sizeof(*copy));
-    *copy = *source;
-    copy->cap = source->count + 1;
-    copy->keys = mem_zalloc(mem, copy->cap, sizeof(struct tree *));
-    copy->items = mem_zalloc(mem, copy->cap, sizeof(struct tree *));
+    struct tree *copy = tree_copy_map(source, mem);
     copy->keys[0] = tree_text(mem, source->at, KEY);
     copy->items[0] = tree_text(mem, source->at, is_optional ? "true" : "false");
     copy->count = 1;

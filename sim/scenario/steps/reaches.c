@@ -112,21 +112,6 @@ static void read_item(struct parser *p, const struct tree *item, struct reach_sp
     }
 }
 
-/* Leaves out the values of keys with the name `skipped`. */
-static uint64_t hash_tree(const struct tree *t, const char *skipped, uint64_t hash)
-{
-    hash = hash64(t->text, t->len, hash64_mix(hash, t->count));
-    for (size_t i = 0; i < t->count; i++) {
-        if (t->kind == TREE_MAP) {
-            hash = hash_tree(t->keys[i], skipped, hash);
-        }
-        if (t->kind != TREE_MAP || strcmp(t->keys[i]->text, skipped) != 0) {
-            hash = hash_tree(t->items[i], skipped, hash);
-        }
-    }
-    return hash;
-}
-
 void reaches_read(struct parser *p, struct expansion *e, const struct tree *t)
 {
     struct expanded *items = NULL;
@@ -139,7 +124,7 @@ void reaches_read(struct parser *p, struct expansion *e, const struct tree *t)
     p->s->reaches = mem_zalloc(p->mem, p->s->reach_count + 1, sizeof(p->s->reaches[0]));
     for (size_t i = 0; i < p->s->reach_count; i++) {
         read_item(p, items[i].tree, &p->s->reaches[i]);
-        p->s->sweep.series = hash_tree(items[i].tree, "", p->s->sweep.series);
+        p->s->sweep.series = tree_add_to_hash(items[i].tree, "", p->s->sweep.series);
     }
 }
 
@@ -236,10 +221,10 @@ static uint64_t hash_series(const struct scenario *s, size_t swept, uint64_t set
 {
     uint64_t hash = hash64_mix(s->sweep.series, setup);
     for (size_t i = swept; i < s->step_count; i++) {
-        hash = hash_tree(s->steps[i].source, i == swept ? "nth" : "", hash);
+        hash = tree_add_to_hash(s->steps[i].source, i == swept ? "nth" : "", hash);
     }
     for (size_t i = 0; i < s->expect_count; i++) {
-        hash = hash_tree(s->expects[i], "", hash);
+        hash = tree_add_to_hash(s->expects[i], "", hash);
     }
     return hash;
 }

@@ -34,20 +34,6 @@ void tree_append(struct parser *p, struct tree *t, const struct tree *key, const
     }
 }
 
-struct tree *map_copy(struct parser *p, const struct tree *map)
-{
-    struct tree *out = mem_alloc(p->mem, sizeof(*out));
-    *out = *map;
-    out->cap = map->count + 1;
-    out->keys = mem_zalloc(p->mem, out->cap, sizeof(struct tree *));
-    out->items = mem_zalloc(p->mem, out->cap, sizeof(struct tree *));
-    for (size_t i = 0; i < map->count; i++) {
-        out->keys[i] = map->keys[i];
-        out->items[i] = map->items[i];
-    }
-    return out;
-}
-
 /* Returns the number of keys if the map does not have this one. */
 static size_t index_of(const struct tree *map, const char *key)
 {

@@ -14,8 +14,6 @@ struct tree *tree_empty(struct parser *p, enum tree_kind kind, struct position a
 /* `key` is NULL for a list. */
 void tree_append(struct parser *p, struct tree *t, const struct tree *key, const struct tree *item);
 struct tree *map_of(struct parser *p, const char *key, const struct tree *value);
-/* The copy shares the keys and values. */
-struct tree *map_copy(struct parser *p, const struct tree *map);
 
 /* Removes the key. Returns its value; NULL: the map does not have it. */
 const struct tree *map_take(struct tree *map, const char *key);

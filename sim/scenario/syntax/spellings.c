@@ -110,7 +110,7 @@ struct tree *usual_keys(struct parser *p, const struct tree *t, const char *map)
     if (t->kind != TREE_MAP) {
         return tree_shared(t);
     }
-    struct tree *out = map_copy(p, t);
+    struct tree *out = tree_copy_map(t, p->mem);
     for (size_t row = 0; row < COUNT(synonyms); row++) {
         for (size_t i = 0; i < out->count && strcmp(synonyms[row].map, map) == 0;) {
             const bool is_other = is_among_words(out->keys[i]->text, synonyms[row].words);
@@ -149,7 +149,7 @@ void usual_flags(struct parser *p, struct tree *t, const struct key_rule *rules,
             continue;
         }
         struct tree *flags =
-            given != NULL ? map_copy(p, given) : tree_empty(p, TREE_MAP, t->keys[i]->at);
+            given != NULL ? tree_copy_map(given, p->mem) : tree_empty(p, TREE_MAP, t->keys[i]->at);
         map_move_at(p, t, i, flags);
         map_set(p, t, "flags", flags);
     }
@@ -334,7 +334,8 @@ static void arrange_action(struct parser *p, struct tree *step, const struct act
         !(is_restart && tree_get(step, "for") != NULL)) {
         return;
     }
-    struct tree *map = value->kind == TREE_MAP ? map_copy(p, value) : map_of(p, "member", value);
+    struct tree *map =
+        value->kind == TREE_MAP ? tree_copy_map(value, p->mem) : map_of(p, "member", value);
     map_move(p, map, STEP_KEYS, step);
     map_rename(p, step, "duration", "for");
     if (is_restart) {

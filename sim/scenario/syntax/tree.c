@@ -2,6 +2,7 @@
 
 #include <yaml.h>
 
+#include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "scenario/documents.h"
@@ -470,4 +471,32 @@ const char *tree_kind_name(const struct tree *t)
     case TREE_MAP: return "a map";
     }
     return "?";
+}
+
+uint64_t tree_add_to_hash(const struct tree *t, const char *skipped, uint64_t hash)
+{
+    hash = hash64(t->text, t->len, hash64_mix(hash, t->count));
+    for (size_t i = 0; i < t->count; i++) {
+        if (t->kind == TREE_MAP) {
+            hash = tree_add_to_hash(t->keys[i], skipped, hash);
+        }
+        if (t->kind != TREE_MAP || strcmp(t->keys[i]->text, skipped) != 0) {
+            hash = tree_add_to_hash(t->items[i], skipped, hash);
+        }
+    }
+    return hash;
+}
+
+struct tree *tree_copy_map(const struct tree *map, struct mem *mem)
+{
+    struct tree *out = mem_alloc(mem, sizeof(*out));
+    *out = *map;
+    out->cap = map->count + 1;
+    out->keys = mem_zalloc(mem, out->cap, sizeof(struct tree *));
+    out->items = mem_zalloc(mem, out->cap, sizeof(struct tree *));
+    for (size_t i = 0; i < map->count; i++) {
+        out->keys[i] = map->keys[i];
+        out->items[i] = map->items[i];
+    }
+    return out;
 }

@@ -41,8 +41,13 @@ struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem
 /* Returns a scalar with a copy of the text, which does not stand in the file as it is. */
 struct tree *tree_text(struct mem *mem, struct position at, const char *text);
 
+/* Returns a map with the same keys and values, and room for one more. */
+struct tree *tree_copy_map(const struct tree *map, struct mem *mem);
+
 /* Returns the value of a key in a map; NULL: the map does not have the key. */
 const struct tree *tree_get(const struct tree *map, const char *key);
+/* Adds the tree to a hash, without the values of the key `skipped`. */
+uint64_t tree_add_to_hash(const struct tree *t, const char *skipped, uint64_t hash);
 /* Returns the position in the file of the byte `offset` of a scalar. */
 struct position tree_at(const struct tree *scalar, size_t offset);
 /* Returns the kind of a node in words, for messages: "a map", "a list", "text" or "nothing". */

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child/cpu_time.h"
 #include "child/fork.h"
 #include "native/checkpoint.h"
 #include "operator/runbook.h"
@@ -75,6 +76,7 @@ struct serving {
     struct buf request;
     bool has_request; /* that waits for the next checkpoint */
     bool is_fork;
+    int64_t cpu_ns; /* of the checkpoint, before the present fork */
 };
 
 static bool receive_request(struct serving *serving)
@@ -84,6 +86,47 @@ static bool receive_request(struct serving *serving)
            receive_message(serving->fd, &serving->request);
 }
 
+/* A response begins with the CPU time of the checkpoint so far. An empty one is a refusal. */
+static bool send_response(const struct serving *serving, int64_t cpu_ns, struct slice response)
+{
+    return send_all(serving->fd, slice_of(&cpu_ns, sizeof(cpu_ns))) &&
+           send_message(serving->fd, response);
+}
+
+[[noreturn]] static void end_fork(const struct serving *serving, struct slice response)
+{
+    const int64_t cpu_ns = serving->cpu_ns + cpu_time_ns() + native_copies_cpu_ns();
+    _exit(send_response(serving, cpu_ns, response) ? 0 : 1);
+}
+
+static void refuse_in_fork(void *serving)
+{
+    native_end_all();
+    end_fork(serving, slice_str(""));
+}
+
+[[noreturn]] static void report_in_fork(const struct serving *serving, struct run *run)
+{
+    const struct checkpoint_options *options = serving->options;
+    struct buf response = {.mem = serving->request.mem};
+    /* If the machine has refused something, the checkpoint's own memory may be the reason. */
+    if (run->platform->trouble != NULL && run->platform->trouble_kind == NULL) {
+        _exit(1);
+    }
+    run->journal->platform.cpu_ns += native_copies_cpu_ns();
+    options->report(run, buf_slice(&serving->request), options->data, &response);
+    end_fork(serving, buf_slice(&response));
+}
+
+[[noreturn]] static void run_anew(struct serving *serving)
+{
+    native_lend_members(refuse_in_fork, serving);
+    struct run *run =
+        serving->options->create(buf_slice(&serving->request), serving->options->data);
+    run_go(run);
+    report_in_fork(serving, run);
+}
+
 /* Returns in a fork, which then continues the run, or to advance to a later checkpoint. */
 static void serve(struct run *run, void *data)
 {
@@ -91,15 +134,21 @@ static void serve(struct run *run, void *data)
     const int64_t at_ns = serving->at_ns;
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     const struct checkpoint_options *options = serving->options;
-    const bool is_wanted = !options->has_to_pay || no_fork_is("0") || native_checkpoint_pays();
+    if (options->create != NULL) {
+        native_keep_lendable();
+    }
+    const bool is_wanted =
+        !options->has_to_pay || no_fork_is("0") || native_checkpoint_pays(options->create != NULL);
     struct native_checkpoint *world = is_wanted ? native_checkpoint_take(mem_pool_mem(pool)) : NULL;
     enum native_fork result = world != NULL ? NATIVE_FORK_EXITED : NATIVE_FORK_FAILED;
     while (result == NATIVE_FORK_EXITED && (serving->has_request || receive_request(serving))) {
         const bool is_accepted = options->accepts == NULL ||
                                  options->accepts(run, buf_slice(&serving->request), options->data);
         serving->has_request = is_accepted && serving->at_ns > at_ns;
+        serving->cpu_ns = native_checkpoint_cpu_ns(world);
         if (!is_accepted) {
-            result = send_message(serving->fd, slice_str("")) ? result : NATIVE_FORK_FAILED;
+            result = send_response(serving, serving->cpu_ns, slice_str("")) ? result
+                                                                            : NATIVE_FORK_FAILED;
         } else if (!serving->has_request) {
             result = native_checkpoint_fork(world);
         } else if (native_checkpoint_resume(world)) {
@@ -114,6 +163,9 @@ static void serve(struct run *run, void *data)
     if (result != NATIVE_FORK_INSIDE) {
         native_end_all();
         _exit(0);
+    }
+    if (options->create != NULL) {
+        run_anew(serving);
     }
     serving->is_fork = true;
     run_start_clocks(run);
@@ -147,19 +199,15 @@ static struct run *new_adaptable_run(const struct checkpoint_options *options, s
     struct mem *mem = mem_pool_mem(mem_pool_new(UINT64_MAX, -1));
     struct serving serving = {
         .options = options, .fd = fd, .at_ns = options->at_ns, .request = {.mem = mem}};
-    struct buf response = {.mem = mem};
+    native_log_turns(options->create != NULL ? mem : NULL);
     struct run *run = options->accepts != NULL ? new_adaptable_run(options, mem)
                                                : run_new(options->s, &options->run);
     run_pause_at(run, options->at_ns - 1, serve, &serving);
     run_go(run);
-    /* If the machine has refused something, the checkpoint's own memory may be the reason. */
-    bool machine_failed = run->platform->trouble != NULL && run->platform->trouble_kind == NULL;
-    if (!serving.is_fork || machine_failed) {
+    if (!serving.is_fork) {
         _exit(1);
     }
-    run->journal->platform.cpu_ns += native_copies_cpu_ns();
-    options->report(run, buf_slice(&serving.request), options->data, &response);
-    _exit(send_message(fd, buf_slice(&response)) ? 0 : 1);
+    report_in_fork(&serving, run);
 }
 
 void run_adopt_seed(struct run *run, uint64_t seed)
@@ -236,10 +284,17 @@ void run_adopt_runbook_case(struct run *run, const struct scenario *other)
 
 /* The caller's side -----------------------------------------------------------------------------*/
 
+static int64_t open_cpu_ns;
+
+int64_t checkpoints_cpu_ns(void)
+{
+    return open_cpu_ns;
+}
+
 void checkpoint_open(struct checkpoint *checkpoint, const struct checkpoint_options *options)
 {
     int ends[2];
-    *checkpoint = (struct checkpoint){.is_open = true, .at_ns = options->at_ns};
+    *checkpoint = (struct checkpoint){.is_open = true, .owner = getpid(), .at_ns = options->at_ns};
     if (no_fork_is("1") || !target_can(options->run.target, HAS_VIRTUAL_TIME) ||
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         return;
@@ -260,25 +315,48 @@ void checkpoint_open(struct checkpoint *checkpoint, const struct checkpoint_opti
 
 static void end_process(struct checkpoint *checkpoint)
 {
-    if (checkpoint->pid != 0) {
-        shutdown(checkpoint->fd, SHUT_RDWR); /* later checkpoints have inherited the descriptor */
+    if (checkpoint->pid == 0) {
+        return;
+    }
+    shutdown(checkpoint->fd, SHUT_RDWR); /* later checkpoints have inherited the descriptor */
+    if (checkpoint->owner == getpid()) {
         close(checkpoint->fd);
         while (waitpid(checkpoint->pid, NULL, 0) < 0 && errno == EINTR) {
         }
         checkpoint->pid = 0;
+        open_cpu_ns -= checkpoint->cpu_ns;
     }
+}
+
+bool checkpoint_send(struct checkpoint *checkpoint, struct slice request)
+{
+    const bool is_sent =
+        checkpoint->pid != 0 &&
+        send_all(checkpoint->fd, slice_of(&checkpoint->at_ns, sizeof(checkpoint->at_ns))) &&
+        send_message(checkpoint->fd, request);
+    if (!is_sent) {
+        end_process(checkpoint);
+    }
+    return is_sent;
+}
+
+bool checkpoint_receive(struct checkpoint *checkpoint, struct buf *response)
+{
+    const size_t before = response->len;
+    int64_t cpu_ns = 0;
+    if (!receive_all(checkpoint->fd, &cpu_ns, sizeof(cpu_ns)) ||
+        !receive_message(checkpoint->fd, response)) {
+        end_process(checkpoint);
+        return false;
+    }
+    open_cpu_ns += cpu_ns - checkpoint->cpu_ns;
+    checkpoint->cpu_ns = cpu_ns;
+    return response->len > before;
 }
 
 bool checkpoint_fork(struct checkpoint *checkpoint, struct slice request, struct buf *response)
 {
-    const size_t before = response->len;
-    if (checkpoint->pid != 0 &&
-        send_all(checkpoint->fd, slice_of(&checkpoint->at_ns, sizeof(checkpoint->at_ns))) &&
-        send_message(checkpoint->fd, request) && receive_message(checkpoint->fd, response)) {
-        return response->len > before; /* an empty one is a refusal */
-    }
-    end_process(checkpoint);
-    return false;
+    return checkpoint_send(checkpoint, request) && checkpoint_receive(checkpoint, response);
 }
 
 void checkpoint_close(struct checkpoint *checkpoint)

@@ -184,6 +184,7 @@ struct filesystem {
     const struct call *naming; /* the call that changes a name; others of that kind wait for it */
     struct engine_event collection; /* see window.c */
     bool is_collecting;
+    uint64_t windows_hash;
     struct buf holes; /* the array of struct stub_hole that the stub has */
     bool has_watches;
     uint32_t renames;

@@ -7,10 +7,13 @@
  */
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/hash.h"
+#include "base/macros.h"
 #include "impl.h"
 #include "symbols/symbols.h"
 
@@ -20,6 +23,19 @@
 #define COLLECTION_NS    (5 * SEC_NS)
 #define COLLECTION_BYTES (UINT64_C(16) << 20)
 
+static void note_change(const struct open_file *file, uint64_t offset, struct slice bytes)
+{
+    uint64_t *hash = &file->fs->windows_hash;
+    if (!is_application(file->fs)) {
+        *hash = hash64(bytes.ptr, bytes.len, hash64_mix(hash64_mix(*hash, file->number), offset));
+    }
+}
+
+uint64_t filesystem_windows_hash(const struct filesystem *fs)
+{
+    return fs->windows_hash;
+}
+
 /* After filesystem_drop, the disk may still finish requests; the window is closed then. */
 static void resize(struct disk_mirror *mirror, uint64_t size)
 {
@@ -28,11 +44,13 @@ static void resize(struct disk_mirror *mirror, uint64_t size)
         (void)filesystem_refused(file->fs, "resize the memory of a mapped file");
     }
     file->mirror_size = size;
+    note_change(file, size, slice_str(""));
 }
 
 static void copy(struct disk_mirror *mirror, uint64_t offset, struct slice bytes)
 {
     struct open_file *file = container_of(mirror, struct open_file, mirror);
+    note_change(file, offset, bytes);
     /* The holes of a sparse file take no memory. */
     if (bytes.len >= HOLE_MIN && bytes.ptr[0] == 0 &&
         memcmp(bytes.ptr, bytes.ptr + 1, bytes.len - 1) == 0 &&
@@ -147,6 +165,39 @@ static void begin_mirror(struct open_file *file)
 {
     file->mirror = (struct disk_mirror){.resize = resize, .write = copy, .stored = stored};
     disk_handle_mirror(file->handle, &file->mirror);
+}
+
+/* Makes the file `to` equal to `from`. Holes stay holes. */
+static bool copy_window(int from, int to, off_t size)
+{
+    if (ftruncate(to, 0) != 0 || ftruncate(to, size) != 0) {
+        return false;
+    }
+    for (off_t at = 0; (at = lseek(from, at, SEEK_DATA)) >= 0;) {
+        const off_t end = lseek(from, at, SEEK_HOLE);
+        if (lseek(to, at, SEEK_SET) != at || sendfile(to, from, &at, (size_t)(end - at)) <= 0) {
+            return false;
+        }
+    }
+    return errno == ENXIO;
+}
+
+static bool has_window(const struct open_file *file)
+{
+    return file != NULL && file->mirror.write != NULL && file->fd >= 0;
+}
+
+void filesystem_take_windows(struct filesystem *fs, const struct filesystem *other)
+{
+    for (size_t i = 0; i < MIN(fs->files.count, other->files.count); i++) {
+        const struct open_file *own = fs->files.items[i];
+        const struct open_file *mapped = other->files.items[i];
+        if (has_window(own) && has_window(mapped) &&
+            (!copy_window(own->fd, mapped->fd, (off_t)own->mirror_size) ||
+             dup3(mapped->fd, own->fd, O_CLOEXEC) < 0)) {
+            (void)filesystem_refused(fs, "copy the memory of a mapped file");
+        }
+    }
 }
 
 /* Returns a descriptor for writing, or -1. The program can overwrite both numbers, so this opens

@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "child/cpu_time.h"
 #include "child/fork.h"
 #include "impl.h"
 #include "native/processes.h"
@@ -21,6 +21,8 @@
 #define CHECK_NS (50 * MS_NS) /* between two looks for a process that has died */
 /* About the CPU time that the copy of one process takes, with the pages that it then writes. */
 #define FORK_NS (15 * MS_NS)
+/* The same for a member that is lent to a short run. */
+#define LENDING_NS (5 * MS_NS)
 
 struct saved_bytes {
     void *at;
@@ -170,20 +172,48 @@ static int64_t process_cpu_ns(pid_t pid)
     return used.tv_sec * SEC_NS + used.tv_nsec;
 }
 
-bool native_checkpoint_pays(void)
+static int64_t stub_cpu_ns(const pid_t ids[NATIVE_PROCESSES_MAX])
 {
-    struct rusage ended = {0};
-    getrusage(RUSAGE_CHILDREN, &ended);
-    int64_t gain_ns = process_cpu_ns(getpid()) - FORK_NS +
-                      (ended.ru_utime.tv_sec + ended.ru_stime.tv_sec) * SEC_NS +
-                      (ended.ru_utime.tv_usec + ended.ru_stime.tv_usec) * 1000;
+    int64_t sum_ns = 0;
+    for (size_t i = 0; i < NATIVE_PROCESSES_MAX; i++) {
+        sum_ns += ids[i] != 0 ? process_cpu_ns(ids[i]) : 0;
+    }
+    return sum_ns;
+}
+
+void native_keep_lendable(void)
+{
+    list_each_safe (it, children_all()) {
+        struct child *child = container_of(it, struct child, link);
+        if (turn_log_is_written(child)) {
+            child->shared->checkpoint.has_short_forks = true;
+        } else {
+            child_end(child);
+        }
+    }
+}
+
+bool native_checkpoint_pays(bool lends_members)
+{
+    const int64_t fork_ns = lends_members ? LENDING_NS : FORK_NS;
+    int64_t gain_ns = (lends_members ? 0 : cpu_time_ns()) - fork_ns;
     list_each (it, children_all()) {
-        const struct stub_shared *shared = container_of(it, struct child, link)->shared;
+        const pid_t *ids = container_of(it, struct child, link)->shared->real_ids;
+        gain_ns += stub_cpu_ns(ids);
         for (size_t i = 0; i < NATIVE_PROCESSES_MAX; i++) {
-            gain_ns += shared->real_ids[i] != 0 ? process_cpu_ns(shared->real_ids[i]) - FORK_NS : 0;
+            gain_ns -= ids[i] != 0 ? fork_ns : 0;
         }
     }
     return gain_ns > 0;
+}
+
+int64_t native_checkpoint_cpu_ns(const struct native_checkpoint *checkpoint)
+{
+    int64_t sum_ns = cpu_time_ns();
+    for (size_t i = 0; i < checkpoint->stubs.count; i++) {
+        sum_ns += stub_cpu_ns(checkpoint->stubs.items[i].ids);
+    }
+    return sum_ns;
 }
 
 /* Forking ---------------------------------------------------------------------------------------*/

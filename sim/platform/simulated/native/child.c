@@ -96,8 +96,6 @@ int child_prepare(struct child *child)
     }
     child->shared = shared;
     list_push_back(&children, &child->link);
-    child->shared->start.supervisor = getpid();
-    child->shared->start.allows_ptrace = allows_ptrace;
     return 0;
 }
 
@@ -128,6 +126,8 @@ int child_spawn(struct child *child)
         return errno;
     }
     core_share(child);
+    child->shared->start.supervisor = getpid();
+    child->shared->start.allows_ptrace = allows_ptrace;
     child->shared->turn = 1;
     int error = write(image, stub_image, size) == (ssize_t)size ? spawn(child, image) : ENOMEM;
     child->pid = error == 0 ? child->pid : 0;
@@ -237,6 +237,15 @@ void child_end(struct child *child)
         close(child->shared_fd);
     }
     *child = (struct child){.core = -1};
+}
+
+void child_move(struct child *to, struct child *from)
+{
+    child_end(to);
+    list_remove(&from->link);
+    *to = *from;
+    list_push_back(&children, &to->link);
+    *from = (struct child){.core = -1};
 }
 
 void native_end_all(void)

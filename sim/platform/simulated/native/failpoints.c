@@ -61,6 +61,7 @@ static void update(struct node_traps *own, uint32_t counter)
     if (own->readings == NULL || counter >= own->table->uses.count) {
         return;
     }
+    turn_log_note_change(own->native);
     uint64_t *value = &own->native->child.shared->failpoints.counters[counter];
     uint64_t passes = own->readings[counter].value - *value;
     *value = 0;
@@ -78,6 +79,9 @@ static void update(struct node_traps *own, uint32_t counter)
 
 static void look(struct node_traps *own)
 {
+    if (own->readings != NULL) {
+        turn_log_require_process(own->native);
+    }
     for (uint32_t i = 0; own->readings != NULL && i < own->table->uses.count; i++) {
         if (own->readings[i].value != own->native->child.shared->failpoints.counters[i]) {
             update(own, i);

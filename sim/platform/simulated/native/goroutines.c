@@ -13,6 +13,7 @@ bool native_goroutines(struct node *node, struct buf *out)
     if (native == NULL || native->child.pid == 0) {
         return false;
     }
+    turn_log_require_process(native);
     const struct stub_running *running = &native->child.shared->running;
     if (running->program >= native->program->files.count) {
         return false;

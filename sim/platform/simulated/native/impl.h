@@ -74,6 +74,7 @@ struct native {
     const char *server_path;                  /* see native_expect_server; NULL: none */
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
+    struct turn_log *log;     /* that it writes or follows; NULL: none */
     size_t refusal_count;     /* of the stub's refusals that have been noted */
     struct lack last_lack;
     bool is_after_lack; /* it has used no other path and no socket since it has asked for that */
@@ -103,7 +104,23 @@ void child_resume(struct child *child);
 enum turn_result child_await(struct child *child, int64_t stuck_ns);
 /* Kills the processes and frees the memory, as far as they exist. */
 void child_end(struct child *child);
+/* Ends `to`, and gives it the processes and the memory of `from`. */
+void child_move(struct child *to, struct child *from);
 struct list *children_all(void);
+
+/* turn_log.c. Except for the last three, these functions make real system calls. */
+/* To be called when the start of the stub has been described. It may replace native->child. */
+void turn_log_begin(struct native *native);
+/* To be called when the inputs of a turn are set. Returns true if the log has supplied the outputs.
+ * Otherwise the stub has to run, and turn_log_end_turn follows. */
+bool turn_log_begin_turn(struct native *native);
+void turn_log_end_turn(struct native *native);
+void turn_log_drop(struct native *native);
+/* One of these has to precede each access to the process between its turns: the first if it only
+ * reads, the second if it may write. */
+void turn_log_require_process(const struct native *native);
+void turn_log_note_change(struct native *native);
+bool turn_log_is_written(struct child *child);
 
 /* process_events.c: takes STUB_PROCESS_EVENT, and the messages about a stand-in. */
 struct native;

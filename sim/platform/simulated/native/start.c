@@ -229,6 +229,9 @@ static void begin(struct env *env)
     turn_leave(turn);
     native_require_start(native, error);
     describe(native, &exec, &native->child.shared->start);
+    turn = turn_enter(NULL);
+    turn_log_begin(native);
+    turn_leave(turn);
     native->timer.fire = on_timer;
     native->wall_timer = (struct env_timer){.fire = on_wall_jump, .data = native};
     node_at_wall_jump(native->node, &native->wall_timer);
@@ -241,6 +244,7 @@ static void drop(void *data)
 {
     struct native *native = data;
     failpoints_drop(native);
+    turn_log_drop(native);
     child_end(&native->child);
     sockets_drop(native);
     datagrams_drop(native);

@@ -160,7 +160,25 @@ static void report_slowdown(struct native *native)
     }
 }
 
-/* Runs the stub until it gives the turn back. The first turn starts it. */
+/* The first turn starts the stub. Sets *error to a value of errno if that fails. */
+static enum turn_result give_turn(struct native *native, int *error)
+{
+    struct child *child = &native->child;
+    if (turn_log_begin_turn(native)) {
+        return TURN_RETURNED;
+    }
+    if (child->pid == 0) {
+        *error = child_spawn(child);
+    } else {
+        child_resume(child);
+    }
+    const enum turn_result result =
+        *error == 0 ? child_await(child, native->program->options.stuck_ns) : TURN_DIED;
+    turn_log_end_turn(native);
+    return result;
+}
+
+/* Runs the stub until it gives the turn back. */
 static void run_stub(struct native *native, int64_t now_ns)
 {
     struct child *child = &native->child;
@@ -177,13 +195,7 @@ static void run_stub(struct native *native, int64_t now_ns)
     fill_inbox(native);
     struct turn *turn = turn_enter(NULL);
     int error = 0;
-    if (child->pid == 0) {
-        error = child_spawn(child);
-    } else {
-        child_resume(child);
-    }
-    enum turn_result result =
-        error == 0 ? child_await(child, native->program->options.stuck_ns) : TURN_DIED;
+    const enum turn_result result = give_turn(native, &error);
     if (result == TURN_RETURNED) {
         refusals_collect(native);
     }
@@ -244,6 +256,7 @@ bool native_stacks(struct node *node, struct buf *out)
     }
     struct stub_shared *shared = native->child.shared;
     size_t before = out->len;
+    turn_log_note_change(native);
     buf_clear(&native->inbox);
     native_post(native, STUB_SIGNAL, 0)->args[0] = SIGQUIT;
     /* Nothing else arrives, and nothing that the process does reaches the world. */

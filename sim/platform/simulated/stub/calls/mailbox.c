@@ -51,6 +51,7 @@ void mail_end_turn(int64_t wake_ns)
         spaces_park();
         await_turn();
     }
+    checkpoint_count_turn();
     inbox_read = 0;
     if (SHARED->wall_offset_ns != wall_offset_ns) {
         clocks_follow_wall(SHARED->wall_offset_ns - wall_offset_ns);

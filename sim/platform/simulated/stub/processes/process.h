@@ -169,6 +169,8 @@ void checkpoint_park(struct space *own, size_t index);
 void checkpoint_await_parked(size_t index);
 /* Closes a real descriptor, unless a parked process needs it. */
 void checkpoint_close(long fd);
+/* To be called at the start of each turn. */
+void checkpoint_count_turn(void);
 
 /* processes.c */
 extern struct process processes[STUB_PROCESSES_MAX];

@@ -11,6 +11,10 @@
 #include "threads/thread.h"
 
 #define CHECKPOINT (&SHARED->checkpoint)
+/* Copying the whole heap in huge pages is faster than page faults only for a longer run. */
+#define SHORT_FORK_TURNS 1000
+
+static uint32_t turns_before_copy;
 
 /* Shared memory without a file. The kernel places the three mappings above OWN_AT. */
 struct saved {
@@ -146,6 +150,17 @@ void checkpoint_park(struct space *own, size_t index)
         }
     }
     spaces_tie_to_supervisor();
-    memory_copy_huge_pages(program.huge_at, program.huge_end);
+    if (CHECKPOINT->has_short_forks) {
+        turns_before_copy = SHORT_FORK_TURNS;
+    } else {
+        memory_copy_huge_pages(program.huge_at, program.huge_end);
+    }
     traps_start_ticks();
+}
+
+void checkpoint_count_turn(void)
+{
+    if (turns_before_copy > 0 && --turns_before_copy == 0) {
+        memory_copy_huge_pages(space->program.huge_at, space->program.huge_end);
+    }
 }

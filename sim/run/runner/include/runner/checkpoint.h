@@ -17,6 +17,10 @@ struct checkpoint_options {
     void (*adapt)(struct run *run, struct slice request, void *data);
     void (*report)(struct run *run, struct slice request, void *data, struct buf *response);
     void *data;
+    /* In place of `adapt`: returns a new run, of any scenario. That begins at its start, but its
+     * unmodified members do not repeat the work of the checkpoint's. If one of them is started in
+     * the same way, and gets another input before at_ns, the request is refused. */
+    struct run *(*create)(struct slice request, void *data);
     /* Called at the checkpoint. After false, the request is refused, and the checkpoint waits for
      * the next one. NULL: it accepts all. */
     bool (*accepts)(const struct run *run, struct slice request, void *data);
@@ -29,6 +33,8 @@ struct checkpoint {
     bool is_open;
     int pid; /* 0: it cannot fork */
     int fd;
+    int owner;      /* the process that has opened it; its children may send requests too */
+    int64_t cpu_ns; /* that checkpoints_cpu_ns has counted */
     /* The caller may raise this. With the next request, the checkpoint then calls `adapt` on its
      * own run, and advances to this time before it forks. */
     int64_t at_ns;
@@ -38,7 +44,13 @@ struct checkpoint {
 void checkpoint_open(struct checkpoint *checkpoint, const struct checkpoint_options *options);
 /* Forks a run, and appends its response. Returns false if the caller has to do the run itself. */
 bool checkpoint_fork(struct checkpoint *checkpoint, struct slice request, struct buf *response);
+/* The two halves of checkpoint_fork. Between them, checkpoint->fd becomes readable. */
+bool checkpoint_send(struct checkpoint *checkpoint, struct slice request);
+bool checkpoint_receive(struct checkpoint *checkpoint, struct buf *response);
 void checkpoint_close(struct checkpoint *checkpoint);
+/* Returns the CPU time that open checkpoints have used for this process. They are still running, so
+ * getrusage does not count it. */
+int64_t checkpoints_cpu_ns(void);
 
 /* Returns the time of the timeline before which this run, which may have finished, is also the run
  * of the other scenario with the same seed; negative if they may differ from the start. */

@@ -91,6 +91,11 @@ const struct filesystem_answer *filesystem_call(struct filesystem *fs,
 void filesystem_note_updates(struct filesystem *fs);
 /* Sets *holes to the payload of STUB_FILE_HOLES, and returns true if that has changed. */
 bool filesystem_renew_holes(struct filesystem *fs, struct slice *holes);
+/* Returns a hash of all changes so far to the files that a member maps. */
+uint64_t filesystem_windows_hash(const struct filesystem *fs);
+/* For a member whose process has mapped the files of `other`, and has made the same calls there as
+ * here. It sees the files of `fs` from now on. */
+void filesystem_take_windows(struct filesystem *fs, const struct filesystem *other);
 /* How the name of the copy of a binary on the disk begins in the real /proc/PID/maps, after
  * "/memfd:". */
 #define CODE_FILE_NAME "quorate-code"

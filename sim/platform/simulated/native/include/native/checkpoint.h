@@ -19,8 +19,21 @@ struct native_checkpoint;
 /* To be called between two events, in a process with one world. Returns NULL if a fork would not be
  * an exact copy. `mem` is a pool. */
 struct native_checkpoint *native_checkpoint_take(struct mem *mem);
-/* True if this process and its programs have used more CPU time than a fork of them takes. */
-bool native_checkpoint_pays(void);
+/* True if a fork takes less CPU time than it saves: that of the running programs so far, and
+ * unless it only lends members, that of this process and of the programs that have ended. */
+bool native_checkpoint_pays(bool lends_members);
+/* Returns the CPU time of this process, its parked programs, and its earlier forks. */
+int64_t native_checkpoint_cpu_ns(const struct native_checkpoint *checkpoint);
+
+/* To be called before the run, so that forks of its checkpoint can lend its members. */
+void native_log_turns(struct mem *mem);
+/* To be called before such a checkpoint is taken. Kills all other programs, so this process cannot
+ * continue its world. */
+void native_keep_lendable(void);
+/* In a fork that leaves its world for a new run. A member of that run which is started like one of
+ * the checkpoint continues as that one, so its turns until then cost almost nothing. If it then
+ * gets another input before it has caught up, `give_up` is called, and must not return. */
+void native_lend_members(void (*give_up)(void *data), void *data);
 
 enum native_fork {
     NATIVE_FORK_INSIDE, /* this is the fork, which has to end with _exit */

@@ -260,6 +260,7 @@ enum stub_order {
 struct stub_checkpoint {
     bool is_wanted; /* the stub parks its processes instead of taking this turn */
     bool has_failed;
+    bool has_short_forks; /* many end so soon that they write only a small part of the heap */
     uint32_t orders[STUB_PROCESSES_MAX + 1]; /* futexes, in the order of real_ids */
     /* Forks share the real descriptors of the parked processes. They must not close these, and the
      * others below fd_end are closed after each fork. */

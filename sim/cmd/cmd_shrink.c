@@ -221,6 +221,7 @@ static void tell_json(const struct shrinker *s)
     add_json(&j, "from", &shrink->first);
     add_json(&j, "to", &shrink->now);
     json_key_u64(&j, "runs", shrink->runs);
+    json_key_u64(&j, "forked", shrink->forked);
     json_key_i64(&j, "cpu_ns", shrink->cpu_ns);
     json_key_bool(&j, "complete", shrink->complete);
     json_key_bool(&j, "interrupted", s->interruption != 0);

@@ -4,14 +4,10 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-#include "base/each.h"
 #include "base/hash.h"
 #include "base/macros.h"
 #include "impl.h"
-#include "journal/journal.h"
-#include "runner/misses.h"
 #include "runner/moments.h"
-#include "scenario/optional_step.h"
 
 #define EVENTS_SPARE 100000
 /* number of events that the runs of one change may have, even if this means more seeds than
@@ -80,149 +76,6 @@ struct shrink_size size_of(const struct scenario *s)
     return size;
 }
 
-/* Writes the scenario of a finished run with the seed of that run. */
-static void write_as_given(const struct run *run, struct buf *out)
-{
-    const struct journal *journal = run_journal(run);
-    struct scenario s = *journal->given;
-    s.from.seed = journal->options.seed;
-    scenario_write(&s, NULL, out);
-}
-
-static bool is_futile(const struct journal *journal, size_t step)
-{
-    const struct step_record *record = &journal->steps[step];
-    return record->fired_ns == NEVER_NS || record->misses == record->firings ||
-           (record->firings == 1 && record->op != SIZE_MAX &&
-            journal->ops.items[record->op].return_ns != NEVER_NS &&
-            journal->ops.items[record->op].outcome == LOAD_REFUSED);
-}
-
-/* A recording leaves out the drawn steps that have not fired, and those that an application has
- * asked for. */
-static bool is_written(const struct shrinking *sh, const struct journal *journal, size_t index)
-{
-    const struct step *step = &journal->s->steps[index];
-    return sh->recurs || !step->drawn ||
-           (!step->is_asked && journal->steps[index].fired_ns != NEVER_NS);
-}
-
-static void note_steps(struct shrinking *sh, const struct run *run)
-{
-    const struct journal *journal = run_journal(run);
-    struct mem *mem = sh->shrink->mem;
-    struct best *best = &sh->best;
-    size_t count = best->s->step_count;
-    mem_free(mem, best->fired_ns);
-    mem_free(mem, best->is_futile);
-    best->fired_ns = mem_zalloc(mem, count + 1, sizeof(best->fired_ns[0]));
-    best->is_futile = mem_zalloc(mem, count + 1, sizeof(best->is_futile[0]));
-    for (size_t i = 0, kept = 0; i < journal->s->step_count && kept < count; i++) {
-        if (is_written(sh, journal, i)) {
-            best->fired_ns[kept] = run_step_fired(run, i);
-            best->is_futile[kept++] = is_futile(journal, i);
-        }
-    }
-}
-
-static void note_failure(struct shrinking *sh, const struct run *run)
-{
-    const struct journal *journal = run_journal(run);
-    struct best *best = &sh->best;
-    ARRAY_EACH (f, journal->failures) {
-        if (run_fails_alike(sh->shrink->fails, f->checker)) {
-            int64_t caused_ns =
-                f->origin.to_ns != 0 ? MIN(f->origin.to_ns, f->time_ns) : f->time_ns;
-            best->has_exit = f->exited != NULL;
-            best->failure_ns = journal_time(journal, f->time_ns);
-            best->caused_ns = journal_time(journal, caused_ns);
-            return;
-        }
-    }
-}
-
-static struct scenario *read_text(const struct shrink *shrink)
-{
-    struct buf mistakes = {.mem = shrink->mem};
-    size_t wrong = 0;
-    struct scenario *s = NULL;
-    const char *path = shrink->path != NULL ? shrink->path : "shrunk";
-    const int err = scenario_parse(buf_slice(&shrink->text), path, &s, &mistakes, &wrong);
-    buf_fini(&mistakes);
-    return err == 0 ? s : NULL;
-}
-
-/* A test of a shrunk file needs the effect of each fault, so one that had none in the failing run
- * becomes optional. A step that may be the failure itself stays as it is. Returns true if it has
- * written the text anew. */
-static bool mark_idle_steps(const struct shrinking *sh, const struct run *run,
-                            const struct scenario *s)
-{
-    const struct journal *journal = run_journal(run);
-    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    struct scenario marked = *s;
-    bool has_changed = false;
-    marked.steps = mem_zalloc(mem_pool_mem(pool), s->step_count + 1, sizeof(s->steps[0]));
-    for (size_t i = 0; i < s->step_count; i++) {
-        marked.steps[i] = s->steps[i];
-    }
-    for (size_t i = 0, kept = 0; i < journal->s->step_count && kept < s->step_count; i++) {
-        if (!is_written(sh, journal, i)) {
-            continue;
-        }
-        struct step *step = &marked.steps[kept++];
-        const bool is_spare_call =
-            step->action.kind == ACTION_CALL && sh->shrink->verdict != VERDICT_UNDECIDED;
-        const bool is_optional = ((step->drawn || is_spare_call) && run_step_is_idle(run, i)) ||
-                                 (sh->keeps_optional && step_is_optional(step));
-        if (is_optional != step_is_optional(step)) {
-            step_set_optional(step, is_optional, mem_pool_mem(pool));
-            has_changed = true;
-        }
-    }
-    if (has_changed) {
-        buf_clear(&sh->shrink->text);
-        scenario_write(&marked, NULL, &sh->shrink->text);
-    }
-    mem_pool_free(pool);
-    return has_changed;
-}
-
-void attempt_take(struct shrinking *sh, const struct run *run)
-{
-    struct shrink *shrink = sh->shrink;
-    buf_clear(&shrink->text);
-    if (sh->recurs) {
-        write_as_given(run, &shrink->text);
-    } else {
-        run_write(run, shrink->build, &shrink->text);
-    }
-    struct scenario *s = read_text(shrink);
-    if (s != NULL && mark_idle_steps(sh, run, s)) {
-        scenario_free(s);
-        s = read_text(shrink);
-    }
-    if (s == NULL) {
-        return; /* the file has mistakes, so the smallest run so far is kept */
-    }
-    scenario_free(sh->best.s);
-    sh->best.s = s;
-    note_steps(sh, run);
-    past_note(sh, run);
-    calls_note(sh, run);
-    struct run_summary sum = run_summary(run);
-    sh->best.events = sum.events;
-    note_failure(sh, run);
-    if (takes_large_cuts(sh)) {
-        sh->best.suspects = suspects_of(sh, run);
-    }
-    sh->best.run_ns = shrink->counts_wall_time ? sum.wall_ns : sum.cpu_ns;
-    shrink->seed = s->from.seed;
-    shrink->trace_hash = sum.trace_hash;
-    shrink->now = size_of(s);
-    shrinking_offer(sh, (struct shrink_file){buf_slice(&shrink->text), shrink->now, shrink->seed});
-}
-
 struct run_options attempt_options(const struct shrinking *sh, uint64_t seed)
 {
     struct run_options options = run_options_default(seed);
@@ -244,9 +97,8 @@ struct run *attempt_new(const struct shrinking *sh, const struct scenario *s, ui
     return run;
 }
 
-bool attempt_go(const struct shrinking *sh, struct run *run, struct tally *tally)
+bool attempt_count(const struct shrinking *sh, const struct run *run, struct tally *tally)
 {
-    run_go(run);
     const struct shrink *shrink = sh->shrink;
     struct run_summary sum = run_summary(run);
     bool same = fails_the_same(shrink, &sum);
@@ -263,6 +115,12 @@ bool attempt_go(const struct shrinking *sh, struct run *run, struct tally *tally
     return same && !is_hollow;
 }
 
+bool attempt_go(const struct shrinking *sh, struct run *run, struct tally *tally)
+{
+    run_go(run);
+    return attempt_count(sh, run, tally);
+}
+
 bool attempt_play(const struct shrinking *sh, const struct scenario *s, uint64_t seed,
                   struct tally *tally)
 {
@@ -273,20 +131,27 @@ bool attempt_play(const struct shrinking *sh, const struct scenario *s, uint64_t
     return same;
 }
 
+bool attempt_trial(struct shrinking *sh, const struct scenario *s, uint64_t seed, bool takes,
+                   struct tally *tally)
+{
+    bool same = false;
+    if (!forks_try(sh, s, seed, takes, tally, &same)) {
+        struct run *run = attempt_new(sh, s, seed);
+        same = attempt_go(sh, run, tally);
+        if (same && takes) {
+            best_take(sh, run);
+        }
+        run_free(run);
+    }
+    tally->seed = same ? seed : tally->seed;
+    return same;
+}
+
 /* Runs a changed file, and takes it if it fails in the same way. */
 static bool take_if_alike(struct shrinking *sh, const struct scenario *s, uint64_t seed,
                           struct tally *tally)
 {
-    if (is_past_limit(sh)) {
-        return false;
-    }
-    struct run *run = attempt_new(sh, s, seed);
-    bool same = attempt_go(sh, run, tally);
-    if (same) {
-        attempt_take(sh, run);
-    }
-    run_free(run);
-    return same;
+    return !is_past_limit(sh) && attempt_trial(sh, s, seed, true, tally);
 }
 
 uint64_t attempt_seeds(const struct shrinking *sh, uint64_t seeds)
@@ -312,16 +177,22 @@ struct attempt {
     bool is_taken;
 };
 
-/* The seed with which the smallest run fails comes first. A single worker takes a failing run at
- * once: a run on real processes cannot be repeated. So does the caller with the first trial of a
- * batch, which no other can precede. */
+/* The seed with which the smallest run fails comes first. */
+static uint64_t seed_of(const struct shrinking *sh, const struct attempt *a, size_t index)
+{
+    return a->done + index == 0 ? sh->shrink->seed : SEARCH_SEEDS + a->done + index;
+}
+
+/* A single worker takes a failing run at once: a run on real processes cannot be repeated. So does
+ * the caller with the first trial of a batch, which no other can precede. */
 static void try_seed(struct shrinking *sh, void *data, size_t index, struct tally *tally)
 {
     struct attempt *a = data;
-    uint64_t seed = a->done + index == 0 ? sh->shrink->seed : SEARCH_SEEDS + a->done + index;
+    const uint64_t seed = seed_of(sh, a, index);
     bool takes = sh->shrink->jobs == 1 || (index == 0 && getpid() == a->caller);
+    forks_expect(sh, a->s, seed, 1);
     tally->ends_batch =
-        takes ? take_if_alike(sh, a->s, seed, tally) : attempt_play(sh, a->s, seed, tally);
+        takes ? take_if_alike(sh, a->s, seed, tally) : attempt_trial(sh, a->s, seed, false, tally);
     a->is_taken = takes && tally->ends_batch;
 }
 
@@ -395,6 +266,9 @@ bool attempt(struct shrinking *sh, const struct draft *d, uint64_t seeds)
     seeds = attempt_seeds(sh, seeds);
     while (s != NULL && a.done < seeds && !last.ends_batch && !is_over(sh)) {
         size_t count = seeds - a.done < TRIALS_MAX ? seeds - a.done : TRIALS_MAX;
+        for (size_t i = 0; i < MIN(count, sh->shrink->jobs); i++) {
+            forks_expect(sh, s, seed_of(sh, &a, i), 1);
+        }
         count = workers_try(sh, try_seed, &a, count, tallies);
         last = count > 0 ? tallies[count - 1] : last;
         a.done += count;

@@ -96,10 +96,6 @@ void calls_note(struct shrinking *sh, const struct run *run)
 {
     const struct journal *journal = run_journal(run);
     struct best *best = &sh->best;
-    if (best->pool != NULL) {
-        mem_pool_free(best->pool);
-    }
-    best->pool = mem_pool_new(DRAFT_MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(best->pool);
     const int64_t *made = count_calls(best->s) > 0 ? revisions_made(&journal->calls, mem) : NULL;
     size_t kept = 0; /* the file leaves out drawn steps that have not fired */

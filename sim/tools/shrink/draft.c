@@ -101,7 +101,7 @@ struct scenario *draft_read(const struct draft *d, struct mem *mem)
     struct buf mistakes = {.mem = mem};
     size_t wrong = 0;
     draft_write(d, &text);
-    int err = scenario_parse(buf_slice(&text), "shrunk", &s, &mistakes, &wrong);
+    int err = scenario_parse(buf_slice(&text), DRAFT_PATH, &s, &mistakes, &wrong);
     if (err == 0 && !target_can(d->target, HAS_ETCD_API) &&
         target_refusals(d->target, s, &mistakes).count > 0) {
         scenario_free(s);

@@ -14,6 +14,7 @@
 #define REMOVED      INT64_MIN /* as the time at which a step of a draft fires */
 /* The limit for the events of a run that lasts longer than the failing one is derived from this. */
 #define VARIED_EVENTS    100000
+#define DRAFT_PATH       "shrunk"
 #define DRAFT_MEMORY_MAX (UINT64_C(1) << 30)
 
 struct call_list {
@@ -44,13 +45,14 @@ struct best {
     int64_t caused_ns;
     struct suspects suspects; /* only with takes_large_cuts */
     uint64_t events;
+    uint64_t trace_hash;
     int64_t run_ns;         /* how long the run has taken, by workers_clock_ns */
     struct run_past *pasts; /* the cluster when each step fired */
     /* where its last parts begin, the shortest part first */
     struct run_past recent[RECENT_PARTS];
     size_t first_leader;         /* SIZE_MAX: none */
     struct call_list transcript; /* the calls of `load` */
-    struct mem_pool *pool;       /* of the transcript */
+    struct mem_pool *pool;       /* of the transcript, and of the notes on steps */
 };
 
 /* How well the requests of a run show the write outage by which it fails. Zeros: it has another
@@ -93,6 +95,7 @@ struct shrinking {
         uint64_t seeds;
     })
     tried;
+    struct warm_ups *warm_ups; /* NULL: each run starts from the beginning */
     int64_t clock_offset_ns;
     int64_t helpers_ns; /* CPU time of other workers that the clock does not show */
 };
@@ -100,6 +103,7 @@ struct shrinking {
 /* What some runs have shown. */
 struct tally {
     uint64_t runs;
+    uint64_t forked;
     uint64_t fails;  /* in the same way as the first run */
     uint64_t others; /* runs that fail in another way */
     /* runs that would not pass without the bug either: idle, endless, with an unmet expectation or
@@ -288,13 +292,17 @@ uint64_t attempt_seeds(const struct shrinking *sh, uint64_t seeds);
 struct run_options attempt_options(const struct shrinking *sh, uint64_t seed);
 /* Creates a run of a changed scenario, with a limit for its events. */
 struct run *attempt_new(const struct shrinking *sh, const struct scenario *s, uint64_t seed);
-/* Executes the run and counts it. Returns true if it fails in the same way as the first run. */
+/* Counts a finished run. Returns true if it fails in the same way as the first run. */
+bool attempt_count(const struct shrinking *sh, const struct run *run, struct tally *tally);
+/* Executes the run and counts it. */
 bool attempt_go(const struct shrinking *sh, struct run *run, struct tally *tally);
-/* Does both, and frees the run. */
+/* Creates, executes, counts and frees a run. */
 bool attempt_play(const struct shrinking *sh, const struct scenario *s, uint64_t seed,
                   struct tally *tally);
-/* Makes a finished run the smallest failing run. */
-void attempt_take(struct shrinking *sh, const struct run *run);
+/* Likewise, for a file from draft_read and a seed that other trials have too. With `takes`, a run
+ * that fails in the same way becomes the smallest failing run. */
+bool attempt_trial(struct shrinking *sh, const struct scenario *s, uint64_t seed, bool takes,
+                   struct tally *tally);
 /* Returns the first failure of the run with such a fingerprint; zeros if it has none. */
 struct run_failure failure_like(const struct run_summary *sum, const char *fingerprint);
 /* True if the run has the failure that is being shrunk. A new one must not become a known bug. */
@@ -316,6 +324,26 @@ bool without(struct shrinking *sh, remover remove, size_t from, size_t to, uint6
  * debugging, Zeller and Hildebrandt 2002). */
 bool thin_out(struct shrinking *sh, remover remove, size_t (*count)(const struct scenario *),
               size_t parts);
+
+/* best.c ----------------------------------------------------------------------------------------*/
+
+/* Makes a finished run the smallest failing run, unless it cannot be written as a file. */
+void best_take(struct shrinking *sh, const struct run *run);
+/* The same in two halves: the first in a process that then exits, the second in the search. */
+void best_pack(struct shrinking *sh, const struct run *run, struct buf *out);
+void best_unpack(struct shrinking *sh, struct reader *r);
+void best_fini(struct best *best);
+
+/* forks.c ---------------------------------------------------------------------------------------*/
+
+void forks_begin(struct shrinking *sh);
+void forks_end(struct shrinking *sh);
+/* Prepares for so many simultaneous trials like this one. In a worker it does nothing. */
+void forks_expect(const struct shrinking *sh, const struct scenario *s, uint64_t seed,
+                  size_t count);
+/* Does attempt_trial in a fork, and sets *same to its result. Returns false if it cannot. */
+bool forks_try(struct shrinking *sh, const struct scenario *s, uint64_t seed, bool takes,
+               struct tally *tally, bool *same);
 
 /* workers.c -------------------------------------------------------------------------------------*/
 
@@ -444,7 +472,7 @@ void given_events_add_to_result(struct shrinking *sh, const struct scenario *giv
 int shrinking_begin(struct shrinking *sh, const struct scenario *s,
                     const struct run_options *options, struct buf *why) MUST_CHECK;
 void shrinking_end(struct shrinking *sh);
-/* Makes a failing file the one that an interruption leaves. attempt_take does this itself; a stage
+/* Makes a failing file the one that an interruption leaves. best_take does this itself; a stage
  * that finds better files in another way has to call it, and not in a worker. */
 void shrinking_offer(const struct shrinking *sh, struct shrink_file file);
 

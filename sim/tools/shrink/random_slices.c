@@ -42,15 +42,12 @@ struct leaps {
 
 void past_note(struct shrinking *sh, const struct run *run)
 {
-    struct mem *mem = sh->shrink->mem;
     size_t steps = sh->best.s->step_count;
     int64_t length_ns = SHORTEST_NS;
     int64_t end_ns = run_summary(run).timeline_ns;
     for (size_t i = 0; i < RECENT_PARTS; i++, length_ns *= 2) {
         sh->best.recent[i] = run_past(run, end_ns - length_ns);
     }
-    mem_free(mem, sh->best.pasts);
-    sh->best.pasts = mem_zalloc(mem, steps + 1, sizeof(sh->best.pasts[0]));
     for (size_t i = 0; i < steps; i++) {
         sh->best.pasts[i] = run_past(run, sh->best.fired_ns[i]);
     }

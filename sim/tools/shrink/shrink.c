@@ -474,7 +474,7 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
                               (worst->violation != NULL || worst->exited != NULL) &&
                               strcmp(worst->checker, shrink->fails) == 0;
         shrink->durability.form = is_failure_of_application(sh, run) ? FORM_TIMED : FORM_UNTRIED;
-        attempt_take(sh, run);
+        best_take(sh, run);
     }
     run_free(run);
     if (!is_failure(sum.verdict)) {
@@ -486,17 +486,14 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
         return ERR_INVALID;
     }
     shrink->first = shrink->now;
+    forks_begin(sh);
     return 0;
 }
 
 void shrinking_end(struct shrinking *sh)
 {
-    scenario_free(sh->best.s);
-    sh->best.s = NULL;
-    if (sh->best.pool != NULL) {
-        mem_pool_free(sh->best.pool);
-        sh->best.pool = NULL;
-    }
+    forks_end(sh);
+    best_fini(&sh->best);
 }
 
 /* Wrong answers are checked when the run is over, so all that follows the first one is needless. */

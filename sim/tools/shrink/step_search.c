@@ -322,14 +322,11 @@ static struct trial draw_trial(struct search *search)
 /* Runs a trial, and with `takes` makes it the smallest run if it fails in the same way. */
 static bool play(struct shrinking *sh, const struct trial *trial, bool takes, struct tally *tally)
 {
-    struct run *run = attempt_new(sh, trial->s, trial->seed);
-    bool same = attempt_go(sh, run, tally);
-    if (same && takes) {
-        sh->recurs = sh->recurs || trial->way == WAY_RECURRENCE;
-        sh->ends_at_failure = sh->ends_at_failure && !sh->recurs;
-        attempt_take(sh, run);
-    }
-    run_free(run);
+    const bool recurred = sh->recurs;
+    sh->recurs = recurred || trial->way == WAY_RECURRENCE; /* decides how the run is taken */
+    const bool same = attempt_trial(sh, trial->s, trial->seed, takes, tally);
+    sh->recurs = same && takes ? sh->recurs : recurred;
+    sh->ends_at_failure = sh->ends_at_failure && !sh->recurs;
     return same;
 }
 
@@ -365,12 +362,16 @@ static void try_batch(struct search *search)
     struct shrinking *sh = search->sh;
     struct tally tallies[TRIALS_MAX];
     size_t count = 0;
+    size_t with_own_seed = 0;
     search->is_taken = false;
     for (; count < sh->shrink->jobs && !is_finished(sh, &search->plan) &&
            !are_cuts_due(sh, &search->plan);
          count++) {
         search->trials[count] = draw_trial(search);
         search->after[count] = search->plan;
+        if (search->trials[count].s != NULL && search->trials[count].seed == sh->shrink->seed) {
+            forks_expect(sh, search->trials[count].s, sh->shrink->seed, ++with_own_seed);
+        }
     }
     size_t done = workers_try(sh, try_trial, search, count, tallies);
     if (done > 0 && tallies[done - 1].ends_batch) {

@@ -5,6 +5,7 @@
  * fail often enough to beat it, so most cost one or two runs. The winner of a batch runs with
  * further seeds before it is taken, because the best of many is usually one that had luck. */
 #include "base/assert.h"
+#include "base/macros.h"
 #include "impl.h"
 
 #define BATCH 16
@@ -111,7 +112,7 @@ static void try_variation(struct shrinking *sh, void *data, size_t index, struct
     draw_variation(sh, c, index, &d);
     struct scenario *s = draft_read(&d, sh->shrink->mem);
     while (s != NULL && (tally->runs == 0 || is_promising(c, &d, tally)) && !is_over(sh)) {
-        attempt_play(sh, s, c->seed + tally->runs, tally);
+        attempt_trial(sh, s, c->seed + tally->runs, false, tally);
     }
     /* A variation that is far better is taken at once, because the later ones would only vary a
      * file that is outdated. */
@@ -176,10 +177,21 @@ static bool confirm(struct shrinking *sh, struct climb *c, size_t index, struct 
     return true;
 }
 
+/* All variations of a batch begin with the same seeds, and most have the same members. */
+static void expect_variations(const struct shrinking *sh, const struct climb *c)
+{
+    struct scenario *s = draft_read(best_of(c), sh->shrink->mem);
+    for (uint64_t i = 0; s != NULL && i < FIRST_RUNS; i++) {
+        forks_expect(sh, s, c->seed + i, MIN(sh->shrink->jobs, 2));
+    }
+    scenario_free(s);
+}
+
 /* Tries a batch of variations. Returns true if one has become the best file. */
 static bool climb(struct shrinking *sh, struct climb *c)
 {
     struct tally tallies[BATCH];
+    expect_variations(sh, c);
     size_t count = workers_try(sh, try_variation, c, BATCH, tallies);
     size_t winner = SIZE_MAX;
     double most = GAIN_LEAST * worth_of(best_of(c), &c->tally);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <stdatomic.h>
 #include <sys/mman.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -13,8 +12,10 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "child/cpu_time.h"
 #include "child/fork.h"
 #include "impl.h"
+#include "runner/checkpoint.h"
 
 struct batch {
     atomic_size_t next;           /* the first trial that no worker has taken */
@@ -26,13 +27,11 @@ struct batch {
 static int64_t own_clock_ns(const struct shrinking *sh)
 {
     struct timespec now;
-    struct rusage children = {0};
-    clock_gettime(sh->shrink->counts_wall_time ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
     if (!sh->shrink->counts_wall_time && sh->shrink->unmodified) {
-        getrusage(RUSAGE_CHILDREN, &children);
+        return cpu_time_ns() + checkpoints_cpu_ns();
     }
-    return (now.tv_sec + children.ru_utime.tv_sec + children.ru_stime.tv_sec) * SEC_NS +
-           now.tv_nsec + (children.ru_utime.tv_usec + children.ru_stime.tv_usec) * US_NS;
+    clock_gettime(sh->shrink->counts_wall_time ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
+    return now.tv_sec * SEC_NS + now.tv_nsec;
 }
 
 int64_t workers_clock_ns(const struct shrinking *sh)
@@ -110,6 +109,7 @@ size_t workers_try(struct shrinking *sh, trial_fn *trial, void *data, size_t cou
         tallies[i] = batch->tallies[i];
         sh->events += tallies[i].events;
         shrink->runs += tallies[i].runs;
+        shrink->forked += tallies[i].forked;
     }
     if (batch != &own) {
         munmap(batch, sizeof(*batch));

@@ -161,5 +161,18 @@ class Etcd(Case):
             self.assertIn("the same run as recorded", self.quorate("replay", "--db", db, code=UNMET))
 
 
+class Shrinking(Case):
+    def test_forks_and_workers_do_not_change_the_small_file(self):
+        self.scenario("members: 1\nload: {rate: 20/s, mix: {random-txn: 1, put: 1}}\nuntil: 1s", "at: 100ms, ctl: put a 1",
+                      "at: 200ms, calls: [{Put: {key: b}}, {Put: {key: c}}]", "at: 300ms, pause: n1, for: 100ms",
+                      "at: 500ms, ctl: get b, expect: {contains: value}")
+        alone, *others = (self.json("shrink", "own.yaml", *ETCD, "--jobs", jobs, env=self.env | {"QUORATE_NO_FORK": no_fork})
+                          for jobs, no_fork in (("2", "1"), ("1", "0"), ("2", "0")))
+        self.assertEqual(alone["forked"], 0)
+        for forked in others:
+            self.assertEqual(forked["scenario"], alone["scenario"])
+            self.assertGreater(forked["forked"], 20)
+
+
 if __name__ == "__main__":
     unittest.main()

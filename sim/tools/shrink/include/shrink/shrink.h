@@ -10,6 +10,7 @@
  *   draft.c   a file that can be changed        workers.c     runs on several cores
  *   edit.c    changes that make it smaller      rate.c        counts failing seeds
  *   times.c   changes of times                  strengthen.c  has it fail with more seeds
+ *   best.c    the smallest failing run          forks.c       lets runs share their warm-up
  *   vary.c, repeat_steps.c   the changes that strengthen.c tries
  *   random_slices.c    small random parts of a long run
  *   step_search.c      fewer steps with few costly runs, first in groups (step_groups.c)
@@ -97,6 +98,7 @@ struct shrink {
     struct shrink_size now;
     enum shrink_stage stage;
     uint64_t runs;
+    uint64_t forked; /* of those, from a checkpoint */
     int64_t cpu_ns;
     bool complete; /* false: the limit of CPU time was reached */
     uint64_t seed;

@@ -47,7 +47,7 @@ static void setup(struct fixture *f, const char *text)
         fail_msg("%s", buf_cstr(&f->shrink.text));
     }
     struct run *run = play(s);
-    attempt_take(&f->sh, run);
+    best_take(&f->sh, run);
     run_free(run);
     scenario_free(s);
 }

@@ -30,8 +30,8 @@
 #define LONG_PARTS    7
 #define MANY_STEPS    12
 #define MANY_REQUESTS 20
-/* A file of applications with so few steps and requests needs no leaps, and the search for a higher
- * rate gets only one of so many parts of the limit. */
+/* With so few steps and requests, random slices are not worth the runs of unmodified programs. With
+ * applications, the search for a higher rate then gets only one of so many parts of the limit. */
 #define FEW_STEPS  4
 #define RATE_PARTS 20
 /* The anchors of an application's failure get at least one of so many parts of the limit. */
@@ -49,10 +49,9 @@ static size_t count_steps(const struct scenario *s)
     return s->step_count;
 }
 
-static bool is_small_for_applications(const struct shrinking *sh)
+static bool is_small(const struct shrinking *sh)
 {
-    return sh->best.s->app_count > 0 &&
-           sh->best.s->step_count + draft_requests(sh->best.s) <= FEW_STEPS;
+    return sh->best.s->step_count + draft_requests(sh->best.s) <= FEW_STEPS;
 }
 
 /* Keeps only the requests of these groups and kinds, if the run still fails then. */
@@ -337,7 +336,7 @@ static void make_reliable(struct shrinking *sh)
     }
     int64_t end_ns = search_end_ns(shrink);
     int64_t soon_ns = workers_clock_ns(sh) + shrink->limit_ns / RATE_PARTS;
-    sh->end_ns = is_small_for_applications(sh) ? MIN(soon_ns, end_ns) : end_ns;
+    sh->end_ns = sh->best.s->app_count > 0 && is_small(sh) ? MIN(soon_ns, end_ns) : end_ns;
     shrink->stage = SHRINK_RATE;
     shrink->complete = strengthen(sh) && shrink->complete;
 }
@@ -348,7 +347,7 @@ static void reduce(struct shrinking *sh)
     int64_t begin_ns = workers_clock_ns(sh);
     int64_t part_ns = MAX(search_end_ns(shrink) - begin_ns, 0) / TIME_PARTS;
     sh->end_ns = begin_ns + RANDOM_SLICES * part_ns;
-    if (!is_small_for_applications(sh)) {
+    if (!shrink->unmodified || !is_small(sh)) {
         random_slices_shrink(sh);
     }
     bool leaped = !is_over(sh);

@@ -6,6 +6,7 @@
 
 #include "base/fmt.h"
 #include "base/text.h"
+#include "campaign/cpu_count.h"
 #include "cmd.h"
 #include "inputs/options.h"
 #include "progress.h"
@@ -43,7 +44,8 @@ static void show(const struct cause_budget *budget, const struct cause_subject *
 
 struct cause_budget blame_budget(int64_t total_ns)
 {
-    return (struct cause_budget){.total_ns = total_ns, .progress = show};
+    return (struct cause_budget){
+        .total_ns = total_ns, .jobs = cpu_count_usable(CAUSE_JOBS_MAX), .progress = show};
 }
 
 int blame_option_take(void *budget, const char *value, struct messages *messages)

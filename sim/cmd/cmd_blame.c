@@ -32,6 +32,7 @@ static void tell_json(const struct blaming *b, const struct cause *cause,
     json_key_cstr(&j, "fingerprint", table->fingerprint);
     json_key_i64(&j, "failure_ns", table->failure_ns);
     json_key_u64(&j, "seeds", b->seeds);
+    json_key_u64(&j, "forked", cause->forked);
     json_key(&j, "rows");
     cause_json_rows(table, &j);
     json_key(&j, "blame");
@@ -52,7 +53,7 @@ static int blame(const struct blaming *b, struct mem *mem)
     struct cause_budget budget = blame_budget(b->limit_ns);
     struct buf out = {.mem = mem};
     study->seeds = b->seeds;
-    study->jobs = target_can(failed.options.target, HAS_VIRTUAL_TIME) ? b->jobs : 1;
+    budget.jobs = b->jobs;
     budget.is_given = true;
     budget.study = study;
     const struct cause cause = cause_find(&budget, &failed, 0, INT64_MAX);

@@ -1,6 +1,7 @@
 #include "campaign_causes/campaign_causes.h"
 
 #include "base/json.h"
+#include "base/macros.h"
 #include "campaign/clock.h"
 #include "campaign/new_failures.h"
 
@@ -39,6 +40,7 @@ void campaign_causes_find(struct campaign *c, const struct campaign_search *sear
 {
     const size_t count = campaign_causes_count(c, search->budget);
     const int64_t began_ns = campaign_clock_ns();
+    search->budget->jobs = MIN(campaign_options_of(c)->jobs, CAUSE_JOBS_MAX);
     for (size_t i = 0; i < count; i++) {
         struct campaign_search one = *search;
         one.later += count - 1 - i;

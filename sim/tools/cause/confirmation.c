@@ -35,17 +35,15 @@ struct confirming {
 static struct cause_tally count(const struct confirming *c, size_t without, uint64_t seeds,
                                 bool only_incident)
 {
-    const uint64_t jobs = c->search->study != NULL ? c->search->study->jobs : 1;
-    const uint64_t ahead = MAX(seeds, MIN((seeds + jobs - 1) / jobs * jobs, c->least_seeds));
     struct experiment e = c->experiment;
     e.without = without;
     e.seed = REDUCING_SEEDS + 1;
-    const struct outcome *outcomes = experiments_make(c->search, e, REDUCING_SEEDS + ahead);
     struct cause_tally tally = {.series = experiment_series(c->search, e)};
     for (; e.seed <= REDUCING_SEEDS + seeds; e.seed++) {
-        tally.runs += outcomes[e.seed].kind != OUTCOME_OPEN ? 1 : 0;
-        const bool fails = only_incident ? outcome_has_incident(outcomes[e.seed], c->incident)
-                                         : outcomes[e.seed].kind == OUTCOME_FAILS;
+        const struct outcome outcome = experiment_make(c->search, e);
+        tally.runs += outcome.kind != OUTCOME_OPEN ? 1 : 0;
+        const bool fails = only_incident ? outcome_has_incident(outcome, c->incident)
+                                         : outcome.kind == OUTCOME_FAILS;
         tally.fails += fails ? 1 : 0;
     }
     return tally;
@@ -103,6 +101,44 @@ static bool may_only_move_leader(const struct confirming *c, size_t index)
     return is_over && !is_tested && leader != NONE && leader != search->steps[suspect->step].leader;
 }
 
+/* Returns the limit for chance_of. */
+static double significance_of(const struct confirming *c)
+{
+    return c->effort.significance / (double)set_size(c->search, c->suspects);
+}
+
+/* Returns the number of seeds that confirm a suspect if all fail with it, and none without. */
+static uint64_t fewest_seeds(const struct confirming *c)
+{
+    uint32_t seeds = FAILS_LEAST;
+    while (chance_of((struct cause_tally){.runs = seeds, .fails = seeds},
+                     (struct cause_tally){.runs = seeds}) > significance_of(c)) {
+        seeds++;
+    }
+    return MAX(seeds, c->least_seeds);
+}
+
+/* Gives idle cores the experiments of the next seeds. Those without a suspect are needed only once
+ * the set has failed often enough, and until `enough` has a number for that suspect. */
+static void expect_seeds(const struct confirming *c, uint64_t seeds, bool compares,
+                         const uint64_t *enough)
+{
+    const uint64_t fewest = fewest_seeds(c);
+    const uint64_t ahead = seeds <= fewest ? fewest : seeds + c->search->cores - 1;
+    const uint64_t last = MIN(ahead, compares ? c->effort.seeds : c->effort.probing_seeds);
+    struct experiment e = c->experiment;
+    jobs_forget_expected(c->search);
+    for (e.seed = REDUCING_SEEDS + 1; e.seed <= REDUCING_SEEDS + last; e.seed++) {
+        e.without = NONE;
+        experiment_expect(c->search, e);
+        for (e.without = 0; compares && e.without < c->search->suspects.count; e.without++) {
+            if (c->suspects[e.without] && enough[e.without] == 0) {
+                experiment_expect(c->search, e);
+            }
+        }
+    }
+}
+
 enum progress {
     UNCONFIRMED,
     CONFIRMED,
@@ -116,7 +152,7 @@ static enum progress compare(const struct confirming *c, struct cause_tally with
                              uint64_t *enough)
 {
     struct search *search = c->search;
-    const double significance = c->effort.significance / (double)set_size(search, c->suspects);
+    const double significance = significance_of(c);
     struct cause_set set = {.with = with};
     size_t open = 0;
     size_t obscured = 0;
@@ -160,17 +196,23 @@ static enum progress try_seeds(struct confirming *c)
     enum progress progress = UNCONFIRMED;
     *c->set = (struct cause_set){0};
     c->report(c->ctx);
+    fork_points_expect(search, c->suspects, c->incident);
+    bool compares = false;
     for (uint64_t seeds = 1;
          seeds <= c->effort.seeds && progress == UNCONFIRMED && !search->is_over; seeds++) {
+        expect_seeds(c, seeds, compares, enough);
         const struct cause_tally with = count(c, NONE, seeds, false);
         /* If the set always fails at the same time, a failure at another has another cause. */
         c->counts_incident = count(c, NONE, seeds, true).fails == with.fails;
-        if (with.fails >= FAILS_LEAST) {
+        compares = with.fails >= FAILS_LEAST;
+        if (compares) {
+            expect_seeds(c, seeds, true, enough);
             progress = compare(c, with, seeds, enough);
         } else if (seeds == c->effort.probing_seeds) {
             break;
         }
     }
+    jobs_forget_expected(search);
     return progress;
 }
 

@@ -186,6 +186,7 @@ static void note_run(struct search *search, const struct run *run, const struct 
     search->events = run_summary(run).events;
     search->first_leader = run_past(run, 0).leader;
     suspects_list(search, journal, failure);
+    fork_points_begin(search, run);
 }
 
 /* Returns NULL if the file has mistakes. */

@@ -22,6 +22,8 @@
 struct suspect {
     size_t step;
     int64_t ended_ns; /* INT64_MAX: it may have acted until the end */
+    /* Until then, the failed run is the same without it; 0 or less: that is not known. */
+    int64_t shared_ns;
     struct cause_fault shown;
 };
 
@@ -52,6 +54,36 @@ struct experiment {
     int64_t diverges_ns;
 };
 
+/* Returns the seed with which the run begins, counted like e->seed. */
+static inline uint64_t experiment_first_seed(const struct experiment *e)
+{
+    return e->diverges_ns == UNDIVERGED ? e->seed : 0;
+}
+
+/* An experiment as a run. */
+struct trial {
+    struct experiment experiment;
+    struct scenario s;
+    struct run_options options;
+    int64_t cut_ns; /* when the run ends early; INT64_MAX: it does not */
+};
+
+/* An experiment that the search needs or expects to need, and whose outcome it has not seen. */
+struct job {
+    size_t series;
+    uint64_t seed;
+    enum job_state {
+        JOB_WAITING,
+        JOB_RUNNING,
+        JOB_DONE
+    } state;
+    struct fork_point *point; /* from which it is forked; NULL: it has the process `pid` */
+    int pid;
+    int fd;           /* becomes readable at its end */
+    bool was_refused; /* by a checkpoint */
+    struct outcome outcome;
+};
+
 /* The experiments that differ only in their seed. */
 struct series {
     struct experiment experiment;   /* `faults` has all suspects that take place */
@@ -66,9 +98,13 @@ struct search {
     struct cause_study *study; /* may be NULL */
     void (*publish)(const struct search *search);
     struct cause cause;
-    bool is_costly; /* runs have processes */
-    bool is_over;   /* the budget does not allow another run */
-    int64_t run_ns; /* what the latest run has cost */
+    bool is_costly;     /* runs have processes */
+    bool is_over;       /* the budget does not allow another run */
+    int64_t run_ns;     /* what the latest run has cost */
+    int64_t counted_ns; /* search_spent_ns when that had ended */
+    size_t cores;
+    ARRAY(struct job) jobs;
+    struct forks *forks; /* NULL: each experiment starts from the beginning */
     /* The failed run. Its times are those of the timeline. */
     const struct scenario *s; /* with random faults, its recording */
     struct step_record *steps;
@@ -113,14 +149,44 @@ bool variant_time_missed_steps(const struct search *search, const struct journal
 
 /* experiment.c: runs the experiment, unless it has been made before. */
 struct outcome experiment_make(struct search *search, struct experiment e);
-/* Makes the experiments with all seeds from that of `e` to `last`, several at a time. Returns the
- * outcomes of the series by seed, which are valid until the next experiment. */
-const struct outcome *experiments_make(struct search *search, struct experiment e, uint64_t last);
+/* Lets an idle core make the experiment in advance. */
+void experiment_expect(struct search *search, struct experiment e);
 /* Returns the index in search.series. The first series is that of the failed run. */
 size_t experiment_series(struct search *search, struct experiment e);
+
+/* trial.c: the `faults` of the experiment are all suspects that take place. */
+struct trial *trial_new(const struct search *search, const struct experiment *e);
+/* Tells a run of the trial's scenario when it diverges, and when it ends. */
+void trial_prepare(const struct trial *trial, struct run *run);
+/* Creates, prepares and executes the run. */
+struct run *trial_run(const struct trial *trial);
+/* Frees the finished run. If that has missed a step, repeats the trial with a time for it. */
+struct outcome trial_conclude(const struct search *search, struct trial *trial, struct run *run);
 /* True if experiments can begin with this member as the leader. */
 bool experiment_can_lead(const struct search *search, size_t member);
-/* Returns the CPU time of this process and of its children that have exited. */
+
+/* fork_points.c: to be called once the failed run has its suspects. */
+void fork_points_begin(struct search *search, const struct run *failed);
+void fork_points_end(struct search *search);
+/* Says that the next experiments differ in the suspects of this set, or in later ones. */
+void fork_points_expect(struct search *search, const bool *set, struct outcome incident);
+/* True if the best checkpoint for the experiment is making another. */
+bool fork_points_are_busy(const struct search *search, const struct experiment *e);
+/* Starts the experiment, and sets *fd as in struct job. Returns NULL if no checkpoint can. It
+ * has followers if others with its seed are expected. */
+struct fork_point *fork_points_start(struct search *search, const struct experiment *e,
+                                     bool has_followers, int *fd);
+/* Returns false if the experiment has not been made after all. */
+bool fork_points_finish(struct search *search, struct fork_point *point, struct outcome *outcome);
+
+/* jobs.c: waits for the experiment. Returns false if the budget does not allow it. */
+bool jobs_make(struct search *search, size_t series, uint64_t seed, struct outcome *outcome);
+void jobs_expect(struct search *search, size_t series, uint64_t seed);
+/* Drops the expected experiments that have not started. */
+void jobs_forget_expected(struct search *search);
+/* Waits for all processes of the search. */
+void jobs_end(struct search *search);
+/* Returns the CPU time of this process and of the experiments that have ended. */
 int64_t search_cpu_ns(void);
 int64_t wall_now_ns(void);
 /* Returns the time that counts for the budget: wall-clock time on real processes, else CPU time. */

@@ -121,6 +121,7 @@ static bool keep_recent(struct reducing *r, int64_t from_ns)
         const struct suspect *suspect = &r->search->suspects.items[i];
         fewer[i] &= suspect->shown.time_ns <= r->e.incident.to_ns && suspect->ended_ns >= from_ns;
     }
+    fork_points_expect(r->search, fewer, r->e.incident);
     return take_if_failing(r, fewer);
 }
 
@@ -151,6 +152,7 @@ static void remove_ranges(struct reducing *r)
         for (size_t i = 0; (i = set_next(search, r->e.suspects, i)) != NONE; i++) {
             order[count++] = i;
         }
+        fork_points_expect(search, r->e.suspects, r->e.incident);
         sort_stable(order, count, sizeof(order[0]), by_overlap, r, search->mem);
         size = (MIN(size, count) + 1) / 2;
         for (size_t from = 0; from < count && !search->is_over; from += size) {
@@ -331,6 +333,7 @@ static void publish(void *ctx)
     cause.has_more &= !needs_each || cause.set_count > 1;
     cause.answer = cause.set_count > 0 ? CAUSE_FOUND : CAUSE_UNKNOWN;
     cause.runs = search->cause.runs;
+    cause.forked = search->cause.forked;
     search->cause = cause;
     search_publish(search);
 }
@@ -444,4 +447,6 @@ void search_go(struct search *search)
         search->cause.obstacle = OBSTACLE_NOT_REPRODUCIBLE;
     }
     search_publish(search);
+    jobs_end(search);
+    search_publish(search); /* with all CPU time */
 }

@@ -104,7 +104,7 @@ static struct cause published(void)
 }
 
 [[noreturn]] static void search_in_child(const struct cause_subject *given,
-                                         struct cause_study *study, int64_t share_ns)
+                                         const struct cause_budget *budget, int64_t share_ns)
 {
     const struct run_options *o = &given->options;
     struct cause_subject subject = *given;
@@ -129,7 +129,8 @@ static struct cause published(void)
     search_go(&(struct search){.mem = mem_pool_mem(mem_pool_new(MEMORY_MAX, -1)),
                                .subject = &subject,
                                .budget_ns = share_ns,
-                               .study = study,
+                               .cores = target_can(o->target, HAS_VIRTUAL_TIME) ? budget->jobs : 1,
+                               .study = budget->study,
                                .publish = publish,
                                .cause = published()});
     _exit(0);
@@ -213,7 +214,7 @@ struct cause cause_find(struct cause_budget *budget, const struct cause_subject 
     has_searched = true;
     const pid_t pid = fork_bound();
     if (pid == 0) {
-        search_in_child(subject, budget->study, share_ns);
+        search_in_child(subject, budget, share_ns);
     }
     if (pid > 0) {
         cause = supervise(budget, subject, pid, share_ns, wall_ns);

@@ -8,6 +8,7 @@
 #include "impl.h"
 #include "journal/fault_ends.h"
 #include "scenario/command.h"
+#include "scenario/difference.h"
 
 enum step_role {
     ROLE_OTHER, /* a request, a check, or the end of a fault */
@@ -215,6 +216,7 @@ static void give_time(const struct search *search, size_t index, int64_t time_ns
             (struct point){.kind = POINT_STEP, .step = index - 1, .offset_ns = time_ns - before_ns};
     }
     step->trigger = trigger;
+    step_mark_edit(step, "timed", "", search->mem);
 }
 
 /* Has the step do nothing, and finish when it did in the failed run. */
@@ -225,6 +227,7 @@ static void leave_out(const struct search *search, size_t index, struct step *st
     step->action = (struct action){.kind = ACTION_WAIT, .at = step->action.at};
     step->expect = (struct step_expect){0};
     step->relay_part = RELAY_NONE;
+    step_mark_edit(step, "left-out", "", search->mem);
     if (step_recurs(step) || st->fired_ns == NEVER_NS) {
         step->drawn = true; /* its condition need not come true */
     } else if (step->trigger.kind == TRIGGER_WHEN) {
@@ -271,6 +274,8 @@ static void fit_to_faults(const struct search *search, const bool *kept, size_t 
     ARRAY_EACH (item, *who) {
         if (item->kind != WHO_MEMBER || !stays_up(search, kept, index, item->member)) {
             down.items[down.count++] = *item;
+        } else {
+            step_mark_edit(step, "stays-up", search->s->members[item->member].name, search->mem);
         }
     }
     *who = down;
@@ -298,6 +303,7 @@ struct scenario variant_of(const struct search *search, const bool *kept)
         if (!kept[i] && a->kind == ACTION_START) {
             *a = (struct action){.kind = ACTION_START, .at = a->at, .who = a->who};
             s.steps[index].expect = (struct step_expect){0};
+            step_mark_edit(&s.steps[index], "plain", "", search->mem);
         } else if (!kept[i]) {
             leave_out(search, index, &s.steps[index]);
         }

@@ -189,6 +189,16 @@ class Tables(CauseCase):
                                     "only pause n2 at 2s for 6s": ("fails", 8, 8),
                                     "only crash n3 at 1s for 500ms": ("passes", 0, 0)})
 
+    def test_neither_forks_nor_cores_change_the_table(self):
+        """The application makes the runs costly enough for forks. The crashes need their `start`."""
+        file = self.write_scenario(outage("2s", "12s") + "\napps: {idle: {}}", "at: 2s, pause: n3, for: 100ms..900ms",
+                                   "at: 3s, crash: n2", "at: 4s, crash: n3", "at: 7s, start: [n2, n3]")
+        forked, alone = (self.json("blame", file, "--seeds", "5", "--app", "idle=quoratectl get a; exec sleep 99", "--jobs", jobs,
+                                   env=self.env | {"QUORATE_NO_FORK": no_fork}) for jobs, no_fork in (("3", "0"), ("1", "1")))
+        self.assertRegex(alone["blame"]["sentence"], "^crash n2 at 3s .* together with crash n3 at 4s")
+        self.assertEqual((forked["rows"], forked["blame"]["runs"]), (alone["rows"], alone["blame"]["runs"]))
+        self.assertEqual((forked["forked"] > 5, alone["forked"]), (True, 0))
+
     def test_the_table_shows_that_either_fault_is_enough(self):
         """An expectation refers to the first fault."""
         file = self.write_scenario("members: 1\nprobe: {put: 500ms}\nuntil: 8s\n"

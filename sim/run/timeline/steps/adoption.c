@@ -49,6 +49,8 @@ static bool acts_in_advance(const struct timeline *t, const struct step *step)
     case ACTION_PARTITION:
     case ACTION_HEAL:
     case ACTION_LINK:
+    case ACTION_EXIT:
+    case ACTION_DISK:
     case ACTION_CLOCK:
     case ACTION_CPU:
     case ACTION_CTL_VIA:
@@ -185,12 +187,20 @@ static bool has_call_step(const struct scenario *s)
     return found;
 }
 
+/* A recording has a nemesis too, but that picks no faults. */
+static bool may_add_steps(const struct journal *journal)
+{
+    const struct scenario *s = journal->given;
+    return scenario_draws_faults(s) || s->plan.restart.mean_ns != 0 || s->control ||
+           journal->options.console != NULL;
+}
+
 /* Random faults and a timeline without `until` depend on all steps. */
 int64_t timeline_shared_ns(const struct timeline *t, const struct scenario *other)
 {
     const struct journal *journal = t->journal;
     const struct scenario *given = journal->given;
-    if (journal->draws || !given->until_given || !other->until_given ||
+    if (may_add_steps(journal) || !given->until_given || !other->until_given ||
         other->step_count > t->step_room || has_call_step(given) != has_call_step(other) ||
         !scenario_has_same_setup(given, other)) {
         return 0;

@@ -99,6 +99,7 @@ struct cause {
     size_t set_count;
     bool has_more; /* other faults than those of the sets may suffice, too */
     uint64_t runs;
+    uint64_t forked; /* of those */
     int64_t cpu_ns;
     int64_t budget_ns; /* of the whole command */
 };
@@ -129,14 +130,14 @@ struct cause_table {
 /* What `quorate blame` adds to the search. It also repeats runs on real processes. */
 struct cause_study {
     uint64_t seeds;           /* least number of other seeds for each comparison */
-    size_t jobs;              /* at most CAUSE_JOBS_MAX */
     struct cause_table table; /* the result */
 };
 
 /* The CPU time for all searches of a command. */
 struct cause_budget {
-    int64_t total_ns;          /* 0: there are no searches */
-    bool is_given;             /* by the user, who thereby allows commands with side effects */
+    int64_t total_ns; /* 0: there are no searches */
+    size_t jobs;      /* simultaneous experiments in the simulator, from 1 to CAUSE_JOBS_MAX */
+    bool is_given;    /* by the user, who thereby allows commands with side effects */
     struct cause_study *study; /* may be NULL */
     int64_t spent_ns;
     bool is_interrupted;

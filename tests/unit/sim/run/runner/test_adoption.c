@@ -134,6 +134,16 @@ static void test_the_end_and_the_intervals_of_expectations_may_differ(void **sta
     expect_shared(ENDING("12s", "7s"), ENDING("30s", "25s"), 7 * SEC_NS - 1);
 }
 
+static void test_a_recording_shares_its_start_but_random_faults_do_not(void **state)
+{
+    (void)state;
+#define RECORDED "from: {scenario: t, seed: 1}\n"
+#define RANDOM   "nemesis: {pause: {mean-every: 5s}}\n"
+#define SLOW     "- {at: 5s, disk: {member: n1, slow: 100ms}, for: 1s}\n"
+    expect_shared(STEPS(PAUSE) RECORDED, STEPS(SLOW) RECORDED, 5 * SEC_NS);
+    expect_shared(STEPS(PAUSE) RANDOM, STEPS(SLOW) RANDOM, -1);
+}
+
 static void test_scenarios_that_begin_differently_share_nothing(void **state)
 {
     (void)state;
@@ -149,6 +159,7 @@ int main(void)
         cmocka_unit_test(test_a_new_step_keeps_its_order_among_the_events_of_its_instant),
         cmocka_unit_test(test_a_step_counts_from_the_one_that_it_follows),
         cmocka_unit_test(test_the_end_and_the_intervals_of_expectations_may_differ),
+        cmocka_unit_test(test_a_recording_shares_its_start_but_random_faults_do_not),
         cmocka_unit_test(test_scenarios_that_begin_differently_share_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 #include "target/target.h"
@@ -22,12 +23,13 @@ static bool has_other_content(const char *path, struct slice checksum)
     }
     const size_t size = (size_t)about.st_size;
     const int fd = S_ISREG(about.st_mode) ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+    const size_t mapped = MAX(size, 1); /* mmap refuses a length of 0 */
     void *bytes =
-        fd >= 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE | MAP_POPULATE, fd, 0) : MAP_FAILED;
+        fd >= 0 ? mmap(NULL, mapped, PROT_READ, MAP_PRIVATE | MAP_POPULATE, fd, 0) : MAP_FAILED;
     const bool is_same = bytes != MAP_FAILED && slice_hex_to_u64(checksum, &then) == 0 &&
                          hash64(bytes, size, 0) == then;
     if (bytes != MAP_FAILED) {
-        (void)munmap(bytes, size);
+        (void)munmap(bytes, mapped);
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -101,30 +103,26 @@ static const char *app_options(const struct app_commands *apps, const struct sce
     return buf_cstr(&text);
 }
 
-static bool has_stored_app_options(const struct replay *r, const struct app_commands *apps)
+static bool has_stored_app_options(const struct replay *r)
 {
-    return strcmp(app_options(apps, r->kept.s, r->mem),
+    return strcmp(app_options(&r->kept.apps, r->kept.s, r->mem),
                   app_options(&r->kept.run.inputs.apps, r->kept.s, r->mem)) == 0;
 }
 
 bool replay_inputs_seem_unchanged(const struct replay *r)
 {
-    const struct app_commands *given = &r->platforms.given.apps;
     struct buf options = {.mem = r->mem};
     run_inputs_write(&r->platforms.given, RUN_INPUTS_APPS, &options);
-    /* Only their platform can read images and charts. */
-    if (options.len > 0 && (given->image_count > 0 || members_are_pods(&given->member) ||
-                            !has_stored_app_options(r, given))) {
-        return false;
-    }
-    return !has_other_file(&r->kept, r->mem) && !has_other_server(&r->kept.run, r->mem);
+    /* Only the platform knows which files a command, an image or a chart means now. */
+    return options.len == 0 && !has_other_file(&r->kept, r->mem) &&
+           !has_other_server(&r->kept.run, r->mem);
 }
 
 bool replay_opened_inputs_are_unchanged(const struct replay *r)
 {
     const char *then = r->kept.run.inputs.apps.files;
     const char *now = r->kept.apps.files;
-    return r->kept.run.changed_libraries == NULL && has_stored_app_options(r, &r->kept.apps) &&
+    return r->kept.run.changed_libraries == NULL && has_stored_app_options(r) &&
            strcmp(then != NULL ? then : "", now != NULL ? now : "") == 0 &&
            !has_other_file(&r->kept, r->mem);
 }

@@ -216,10 +216,12 @@ class Credentials(Case):
         said = self.play(self.SCRIPT, *self.SETUP, keys="members: 1\nuntil: 9s", options=("--verbose", "--db", "r.db"))
         self.assertIn(CORRECT, said)
         self.assertNotIn("permissions was inconclusive", said)
-        listed = self.stdout("replay", "--db", "r.db", "--calls", "--json", "--", "bash", "t.sh")
+        listed = self.stdout("replay", "--db", "r.db", "--simulate", "--calls", "--json", "--", "bash", "t.sh")
         logins = [call for call in json.loads(listed)["calls"] if call["client"] == "app" and call["method"] == "Authenticate"]
         self.assertEqual({call["response"]["token"].split(".")[0] for call in logins if "response" in call}, {"***"})
-        self.assertNotIn(b"x7Zk4q", (self.dir / "r.db").read_bytes() + listed.encode())
+        listed += self.stdout("replay", "--db", "r.db", "--calls", "--json")
+        for password in ("x7Zk4q", b"x7Zk4q".hex()):  # calls are stored in hexadecimal
+            self.assertNotIn(password.encode(), (self.dir / "r.db").read_bytes() + listed.encode())
 
     def test_a_token_from_elsewhere_leaves_permissions_unchecked(self):
         script = """sleep 2; curl -s ${ETCDCTL_ENDPOINTS}/v3/kv/range -H 'Authorization: a.1' -d '{"key": "YQ=="}'

@@ -147,6 +147,17 @@ class Applications(Case):
         self.write("w.sh", "echo second; exec sleep 9")
         self.assert_simulated("--kinds=log", "--app=w=bash w.sh", says="second")
 
+    def test_another_binary_of_the_same_name_is_simulated(self):
+        for version in ("first", "second"):
+            (self.dir / version).mkdir()
+            self.write(f"{version}/job", f"#!/bin/sh\necho {version}; exec sleep 9")
+            (self.dir / version / "job").chmod(0o755)
+        self.put_in_path(self.dir / "first")
+        self.quorate("run", self.write_scenario("members: 1\napps: {w: {}}\nuntil: 2s"), "--db=r.db", "--app=w=job")
+        self.assertIn("first", self.read_stored("--kinds=log", "--app=w=job").stdout)
+        self.put_in_path(self.dir / "second")
+        self.assert_simulated("--kinds=log", "--app=w=job", says="second")
+
     def test_a_secret_that_the_run_has_met_is_hidden(self):
         self.store("export DB_PASSWORD=q7Zr$((6 * 7))xVw9Lk; env | grep DB_; echo is $DB_PASSWORD; exec sleep 9")
         lines = self.compare("--kinds=log", "--app=w=bash w.sh").stdout

@@ -573,7 +573,8 @@ bool suite_resume_test(const struct suite *suite, struct suite_test *test)
     show_messages(suite, test);
     buf_fini(&repeated.text);
     buf_add_slice(&test->details, buf_slice(&quiet.errors));
-    return quiet.errors.len == 0 && hash_scenarios(test) == test->scenarios_hash;
+    return quiet.errors.len == 0 && hash_scenarios(test) == test->scenarios_hash &&
+           apps_of(test)->checksum == test->checksum;
 }
 
 void suite_close_test(struct suite_test *test)

@@ -84,19 +84,24 @@ class Waiting(Case):
         self.assertEqual(self.failed_in_junit(), {f"t{i}" for i in range(3, 4 * LARGE + 1)})
         self.assertEqual([self.stored(test)[0] for test in ("t1", "t2", "t3")], ["pass", "pass", "unfinished"])
 
-    def test_a_test_that_loses_a_scenario_meanwhile_is_unfinished_and_a_pipe_is_read_once(self):
+    def test_a_test_whose_files_change_meanwhile_is_unfinished_and_a_pipe_is_read_once(self):
         self.scenario("cases/removed")
         self.scenario("cases/kept")
         os.mkfifo(self.dir / "pipe.yaml")
-        self.write_suite(LARGE, t1="scenarios: cases/removed.yaml", t2="scenarios: cases", last="scenarios: pipe.yaml")
+        self.write("job.sh", "exec sleep 9")
+        self.write("job.yaml", "version: 2\nscenario: job\nmembers: 1\napps: {job: {}}\nuntil: 1s\n")
+        self.write_suite(LARGE, t1="scenarios: cases/removed.yaml", t2="scenarios: cases",
+                         t3="scenarios: job.yaml, app: {job: sh job.sh}", last="scenarios: pipe.yaml")
         process = self.start("--shard", "1/1000", "-o", "quorate-results")
         with open(self.dir / "pipe.yaml", "w", encoding="utf-8") as pipe:  # waits until the other tests are checked
             (self.dir / "cases/removed.yaml").unlink()
+            self.write("job.sh", "exec sleep 8")
             pipe.write(self.read("good.yaml"))
         self.assertEqual(process.wait(), UNFINISHED)
-        self.assertEqual(self.failed_in_junit(), {"t1", "t2"})
+        self.assertEqual(self.failed_in_junit(), {"t1", "t2", "t3"})
         self.assertIn('no scenario "cases/removed.yaml"', self.stored("t1")[2])
-        self.assertEqual(self.stored("t2")[1], "not run: its files have changed since the suite began")
+        for test in ("t2", "t3"):
+            self.assertEqual(self.stored(test)[1], "not run: its files have changed since the suite began")
 
     def test_an_application_that_no_scenario_has_is_refused(self):
         self.write_suite(LARGE, t2="scenarios: good, app: {job: 'sleep 1'}")

@@ -7,13 +7,11 @@
 
 #include "scenario/difference.h"
 
-/* Each takes the memory of its members. */
-#define SLOTS 8
 /* What a checkpoint costs and saves, in thirds of a warm-up. */
 #define OPENING_COST 3
 #define REFUSAL_COST 1
 #define FORK_GAIN    2
-#define LOSS_MAX     (OPENING_COST * (SLOTS + 2))
+#define LOSS_MAX     (OPENING_COST * (WARM_UPS_MAX + 2))
 /* After so many refusals in a row, a checkpoint gives way to one of a newer scenario. */
 #define REFUSALS_MAX 2
 
@@ -33,7 +31,7 @@ struct warm_ups {
     pid_t owner;
     atomic_int_fast64_t gain;
     atomic_uint_fast64_t uses;
-    struct slot slots[SLOTS];
+    struct slot slots[WARM_UPS_MAX];
 };
 
 /* A process has descriptors only for the checkpoints that were opened before its own start, or by
@@ -54,7 +52,7 @@ struct warm_ups *warm_ups_new(const struct checkpoint_options *options)
 
 void warm_ups_free(struct warm_ups *w)
 {
-    for (size_t i = 0; w != NULL && i < SLOTS; i++) {
+    for (size_t i = 0; w != NULL && i < WARM_UPS_MAX; i++) {
         checkpoint_close(&w->slots[i].checkpoint);
     }
     if (w != NULL) {
@@ -79,7 +77,7 @@ static bool try_lock(struct slot *slot)
 static struct slot *take_slot(struct warm_ups *w, uint64_t kind, uint64_t seed)
 {
     struct slot *oldest = NULL;
-    for (struct slot *slot = w->slots; slot < w->slots + SLOTS; slot++) {
+    for (struct slot *slot = w->slots; slot < w->slots + WARM_UPS_MAX; slot++) {
         const bool is_wanted = slot->kind == kind && slot->seed == seed;
         if (!is_wanted && !slot->is_busy && (oldest == NULL || slot->last_use < oldest->last_use)) {
             oldest = slot;
@@ -93,7 +91,7 @@ void warm_ups_keep(struct warm_ups *w, const struct scenario *s, const struct ru
 {
     const uint64_t kind = w != NULL && w->owner == getpid() ? warm_up_kind(s, options) : 0;
     size_t present = 0;
-    for (size_t i = 0; i < SLOTS && kind != 0; i++) {
+    for (size_t i = 0; i < WARM_UPS_MAX && kind != 0; i++) {
         present += w->slots[i].kind == kind && w->slots[i].seed == options->seed ? 1 : 0;
     }
     for (; kind != 0 && present < count && w->gain > -LOSS_MAX; present++) {
@@ -137,7 +135,7 @@ bool warm_ups_fork(struct warm_ups *w, const struct scenario *s, const struct ru
                    struct slice request, struct buf *response)
 {
     const uint64_t kind = w != NULL ? warm_up_kind(s, options) : 0;
-    for (size_t i = 0; i < SLOTS && kind != 0; i++) {
+    for (size_t i = 0; i < WARM_UPS_MAX && kind != 0; i++) {
         struct slot *slot = &w->slots[i];
         if (!try_lock(slot)) {
             continue;

@@ -8,6 +8,7 @@
 #include "base/macros.h"
 #include "impl.h"
 #include "runner/moments.h"
+#include "runner/warm_ups.h"
 
 #define EVENTS_SPARE 100000
 /* number of events that the runs of one change may have, even if this means more seeds than
@@ -266,7 +267,7 @@ bool attempt(struct shrinking *sh, const struct draft *d, uint64_t seeds)
     seeds = attempt_seeds(sh, seeds);
     while (s != NULL && a.done < seeds && !last.ends_batch && !is_over(sh)) {
         size_t count = seeds - a.done < TRIALS_MAX ? seeds - a.done : TRIALS_MAX;
-        for (size_t i = 0; i < MIN(count, sh->shrink->jobs); i++) {
+        for (size_t i = 0; i < MIN(MIN(count, sh->shrink->jobs), WARM_UPS_MAX); i++) {
             forks_expect(sh, s, seed_of(sh, &a, i), 1);
         }
         count = workers_try(sh, try_seed, &a, count, tallies);

@@ -6,6 +6,9 @@
 
 #include "runner/checkpoint.h"
 
+/* Each checkpoint takes the memory of its members. */
+#define WARM_UPS_MAX 8
+
 struct warm_ups;
 
 /* Takes `create`, `report` and `data` from the options. Processes that this one forks later may use

@@ -123,8 +123,9 @@ static uint64_t fewest_seeds(const struct confirming *c)
 static void expect_seeds(const struct confirming *c, uint64_t seeds, bool compares,
                          const uint64_t *enough)
 {
-    const uint64_t fewest = fewest_seeds(c);
-    const uint64_t ahead = seeds <= fewest ? fewest : seeds + c->search->cores - 1;
+    /* Work that turns out needless counts for the budget, so it stays in proportion to the rest. */
+    const uint64_t ahead =
+        MAX(MIN(fewest_seeds(c), 2 * seeds + 2), seeds + MIN(c->search->cores - 1, seeds / 4));
     const uint64_t last = MIN(ahead, compares ? c->effort.seeds : c->effort.probing_seeds);
     struct experiment e = c->experiment;
     jobs_forget_expected(c->search);

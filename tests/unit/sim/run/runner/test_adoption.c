@@ -12,6 +12,7 @@
 #include "base/macros.h"
 #include "run.h"
 #include "runner/checkpoint.h"
+#include "runner/moments.h"
 
 #define HEAD "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 500ms}\n"
 #define STEPS(steps) \
@@ -144,6 +145,47 @@ static void test_a_recording_shares_its_start_but_random_faults_do_not(void **st
     expect_shared(STEPS(PAUSE) RANDOM, STEPS(SLOW) RANDOM, -1);
 }
 
+static void test_a_step_that_awaits_an_exit_is_replaced(void **state)
+{
+    (void)state;
+    expect_shared(STEPS(PAUSE), STEPS("- {at: 5s, exit: n1, within: 1s}\n"), 5 * SEC_NS);
+}
+
+static void diverge(struct run *run, struct slice, void *)
+{
+    run_diverge(run, 5 * SEC_NS, 1);
+}
+
+static void test_a_fork_diverges_like_the_run_alone(void **state)
+{
+    (void)state;
+    struct mem_pool *pool = mem_pool_new(1 << 26, -1);
+    struct buf alone[2] = {{.mem = mem_pool_mem(pool)}, {.mem = mem_pool_mem(pool)}};
+    struct buf forked = {.mem = mem_pool_mem(pool)};
+    struct scenario *s = parse(STEPS(PAUSE), forked.mem);
+    const struct run_options options = traced();
+    for (size_t diverges = 0; diverges < 2; diverges++) {
+        struct run *run = run_new(s, &options);
+        if (diverges != 0) {
+            diverge(run, slice_str(""), NULL);
+        }
+        run_go(run);
+        describe(run, slice_str(""), NULL, &alone[diverges]);
+        run_free(run);
+    }
+    struct checkpoint checkpoint;
+    checkpoint_open(
+        &checkpoint,
+        &(struct checkpoint_options){
+            .s = s, .run = options, .at_ns = 4 * SEC_NS, .adapt = diverge, .report = describe});
+    assert_true(checkpoint_fork(&checkpoint, slice_str("run"), &forked));
+    checkpoint_close(&checkpoint);
+    assert_string_not_equal(buf_cstr(&alone[1]), buf_cstr(&alone[0]));
+    assert_string_equal(buf_cstr(&forked), buf_cstr(&alone[1]));
+    scenario_free(s);
+    mem_pool_free(pool);
+}
+
 static void test_scenarios_that_begin_differently_share_nothing(void **state)
 {
     (void)state;
@@ -160,6 +202,8 @@ int main(void)
         cmocka_unit_test(test_a_step_counts_from_the_one_that_it_follows),
         cmocka_unit_test(test_the_end_and_the_intervals_of_expectations_may_differ),
         cmocka_unit_test(test_a_recording_shares_its_start_but_random_faults_do_not),
+        cmocka_unit_test(test_a_step_that_awaits_an_exit_is_replaced),
+        cmocka_unit_test(test_a_fork_diverges_like_the_run_alone),
         cmocka_unit_test(test_scenarios_that_begin_differently_share_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

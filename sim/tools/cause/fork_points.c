@@ -180,11 +180,13 @@ struct fork_point *fork_points_start(struct search *search, const struct experim
                                      bool has_followers, int *fd)
 {
     struct forks *f = search->forks;
+    if (f == NULL) {
+        return NULL;
+    }
     struct fork_point *point = best_point(search, e);
     const bool is_reused = has_followers || experiment_first_seed(e) <= USUAL_SEEDS;
     /* Each attempt costs a part of a run, so after a failure the next has to share much more. */
-    if (f != NULL && is_reused && f->wanted_ns > 2 * f->failed_ns &&
-        f->wanted_ns <= latest_ns(search, e) &&
+    if (is_reused && f->wanted_ns > 2 * f->failed_ns && f->wanted_ns <= latest_ns(search, e) &&
         (point == NULL || f->wanted_ns > point->checkpoint.at_ns + LATER_NS)) {
         point = open_point(search, e);
     }

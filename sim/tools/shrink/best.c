@@ -2,6 +2,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "child/raw_values.h"
 #include "impl.h"
 #include "journal/journal.h"
 #include "runner/misses.h"
@@ -186,9 +187,8 @@ void best_take(struct shrinking *sh, const struct run *run)
 
 /* From another process --------------------------------------------------------------------------*/
 
-/* Both processes run the same binary, so values without pointers can be passed as they are. */
 #define PUT(out, value) buf_add(out, &(value), sizeof(value))
-#define GET(r, value)   memcpy(&(value), read_bytes(r, sizeof(value)).ptr, sizeof(value))
+#define GET(r, value)   raw_value_read(r, &(value), sizeof(value))
 
 static void put_text(struct buf *out, const char *text)
 {

@@ -1,6 +1,7 @@
 /* Runs trials in forks of checkpoints, so that unmodified members do not repeat the warm-up. A fork
  * has only an old copy of the search, so a request has all that can have changed since. */
 #include "base/assert.h"
+#include "child/raw_values.h"
 #include "impl.h"
 #include "runner/warm_ups.h"
 
@@ -90,7 +91,7 @@ bool forks_try(struct shrinking *sh, const struct scenario *s, uint64_t seed, bo
     if (is_forked) {
         struct reader r = reader_of(buf_slice(&received));
         struct response response;
-        memcpy(&response, read_bytes(&r, sizeof(response)).ptr, sizeof(response));
+        raw_value_read(&r, &response, sizeof(response));
         *tally = response.tally;
         tally->forked++;
         *same = response.same;

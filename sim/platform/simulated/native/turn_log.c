@@ -7,6 +7,7 @@
  * If an input differs before that, the fork gives up. */
 #include "base/hash.h"
 #include "base/turn.h"
+#include "child/raw_values.h"
 #include "impl.h"
 #include "native/checkpoint.h"
 
@@ -161,8 +162,8 @@ bool turn_log_begin_turn(struct native *native)
     if (read_u64(&r) != hash_inputs(native)) {
         lending.give_up(lending.data);
     }
-    memcpy(shared, read_bytes(&r, HEAD_BYTES).ptr, HEAD_BYTES);
-    memcpy(shared->outbox, read_bytes(&r, shared->outbox_len).ptr, shared->outbox_len);
+    raw_value_read(&r, shared, HEAD_BYTES);
+    raw_value_read(&r, shared->outbox, shared->outbox_len);
     log->read = log->turns.len - r.len;
     return true;
 }

@@ -30,14 +30,6 @@ static void write_nodes(const struct journal *journal, struct buf *out)
     mem_free(journal->mem, last);
 }
 
-/* A check at the end of the timeline or later, such as that of a metric, does not tell since when
- * its rule has been broken. */
-static bool may_be_earlier(const struct journal *journal, const struct failure *f)
-{
-    const bool has_ended_timeline = journal->timeline_incomplete && f == journal->failures.items;
-    return f->limit != NULL || (f->time_ns >= journal->end_ns && !has_ended_timeline);
-}
-
 void write_replay_facts(const struct journal *journal, struct buf *out)
 {
     if (journal->record == NULL) {
@@ -45,8 +37,7 @@ void write_replay_facts(const struct journal *journal, struct buf *out)
     }
     ARRAY_EACH (f, journal->failures) {
         if (f->acceptance == NOT_ACCEPTED) {
-            add_line(out, may_be_earlier(journal, f) ? "failed-by" : "failed-at",
-                     journal_time(journal, f->time_ns), verdict_name(f->verdict));
+            add_line(out, "failed", journal_time(journal, f->time_ns), verdict_name(f->verdict));
         }
     }
     for (size_t i = 0; i < journal->s->member_count; i++) {
@@ -96,10 +87,9 @@ bool replay_facts_read(struct slice text, struct mem *mem, struct replay_facts *
         if (slice_to_i64(slice_cut(&line, ' '), &number) != 0) {
             return false;
         }
-        if (slice_starts_with(word, "failed-")) {
+        if (slice_eq_str(word, "failed")) {
             struct timed_verdict *failure = ARRAY_PUSH(mem, facts->failures);
-            *failure = (struct timed_verdict){.time_ns = number,
-                                              .may_be_earlier = slice_eq_str(word, "failed-by")};
+            *failure = (struct timed_verdict){.time_ns = number};
             if (!read_failure(line, failure)) {
                 return false;
             }

@@ -54,7 +54,8 @@ static bool find_verdict(const struct replay *r, struct stored_selection *stored
     ARRAY_EACH (f, facts->failures) {
         if (f->time_ns <= r->until_ns) {
             stored->verdict = MAX(stored->verdict, f->verdict);
-        } else if (f->may_be_earlier) {
+        } else {
+            /* Its rule may be broken already, for example by a request that is overdue. */
             possible = MAX(possible, f->verdict);
         }
     }

@@ -77,8 +77,13 @@ class BuiltIn(Case):
 
     def test_a_selection_until_a_time_exits_with_the_verdict_of_that_part(self):
         self.store(steps=("at: 1s, ctl: get a, expect: {contains: b}",), code=UNMET)
-        for until, code in ("500ms", 0), ("1h", UNMET):
-            self.assertEqual(self.compare("--kinds=step", f"--until={until}").returncode, code)
+        self.assertEqual(self.assert_simulated("--kinds=role", "--until=500ms", says=" role ").returncode, 0)
+        self.assertEqual(self.compare("--kinds=step", "--until=1h").returncode, UNMET)
+
+    def test_a_request_that_is_overdue_at_the_stop_fails_although_its_response_is_later(self):
+        self.store(keys="probe: {put: 200ms}\nuntil: 5s\nexpect: [{during: 0s .. end, writes: {must: 500ms}}]",
+                   steps=("at: 1s, pause: all, for: 1900ms",), code=UNMET)
+        self.assertEqual(self.replay("--kinds=step", "--until=2s").returncode, UNMET)
 
     def test_a_part_of_a_run_with_a_missed_limit_is_simulated(self):
         self.store(keys=f"{LOAD}\nexpect: [{{at: end, elections: 0}}]", code=UNMET)

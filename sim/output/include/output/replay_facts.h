@@ -25,7 +25,6 @@ struct replay_facts {
     ARRAY(struct timed_verdict {
         enum verdict verdict;
         int64_t time_ns;
-        bool may_be_earlier; /* a run that is stopped before that time can fail too */
     })
     failures;
 };

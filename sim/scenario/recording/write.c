@@ -277,7 +277,8 @@ static void add_settings(const struct scenario *s, struct buf *out)
     if (s->tls != TLS_NOWHERE) {
         const struct tree *written = tree_get(s->root, "tls");
         const char *scope = written != NULL ? written->text : "members";
-        buf_printf(out, "tls: %s\n", s->tls == TLS_ALL || s->has_tls_port ? "true" : scope);
+        const bool is_for_all = s->tls == TLS_ALL || s->has_tls_port;
+        buf_printf(out, "tls: %s\n", is_for_all && !s->is_client_tls_optional ? "true" : scope);
     }
     if (s->configuration.options != 0) {
         buf_add_str(out, "configuration: [");

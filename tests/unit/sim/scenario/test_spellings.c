@@ -38,6 +38,14 @@ static const char *written(struct parsed *p)
     return buf_cstr(&out);
 }
 
+static void test_optional_tls_stays_optional_in_a_written_file(void **state)
+{
+    (void)state;
+    struct parsed p = parse_valid("tls: where-possible\ntimeline: [{ctl: put a 1}]\n");
+    assert_non_null(strstr(written(&p), "\ntls: where-possible\n"));
+    parsed_free(&p);
+}
+
 static void test_other_spellings_mean_the_usual_one(void **state)
 {
     static const char *const cases[][2] = {
@@ -287,6 +295,7 @@ static void test_advice_can_be_pasted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_optional_tls_stays_optional_in_a_written_file),
         cmocka_unit_test(test_other_spellings_mean_the_usual_one),
         cmocka_unit_test(test_words_that_only_look_like_names_stay_text),
         cmocka_unit_test(test_every_stands_for_a_step_at_each_time),

@@ -124,8 +124,9 @@ static void expect_seeds(const struct confirming *c, uint64_t seeds, bool compar
                          const uint64_t *enough)
 {
     /* Work that turns out needless counts for the budget, so it stays in proportion to the rest. */
+    const uint64_t fewest = fewest_seeds(c);
     const uint64_t ahead =
-        MAX(MIN(fewest_seeds(c), 2 * seeds + 2), seeds + MIN(c->search->cores - 1, seeds / 4));
+        seeds <= fewest ? MIN(fewest, 2 * seeds + 2) : seeds + MIN(c->search->cores - 1, seeds / 8);
     const uint64_t last = MIN(ahead, compares ? c->effort.seeds : c->effort.probing_seeds);
     struct experiment e = c->experiment;
     jobs_forget_expected(c->search);

@@ -196,12 +196,19 @@ def program(name):
     return os.path.abspath(path)
 
 
+def pattern_of(text):
+    try:
+        return re.compile(text)
+    except re.error as error:
+        raise argparse.ArgumentTypeError(str(error)) from error
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("this", type=program, help="the quorate to measure")
     parser.add_argument("other", type=program, nargs="?", help="the quorate to compare it with")
     parser.add_argument("--etcd", type=program, default="etcd", metavar="PROGRAM", help="default: the one in PATH")
-    parser.add_argument("--match", type=re.compile, default="", metavar="REGEX",
+    parser.add_argument("--match", type=pattern_of, default="", metavar="REGEX",
                         help="only the rows whose names match, such as 'small' or '^(shrink|blame) on etcd'")
     parser.add_argument("--repeat", type=int, default=1, metavar="N", help="run each command at least N times (default: 1)")
     parser.add_argument("--list", action="store_true", help="run nothing, and print the name and the command of each row")

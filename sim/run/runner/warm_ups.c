@@ -62,9 +62,7 @@ void warm_ups_free(struct warm_ups *w)
 
 uint64_t warm_up_kind(const struct scenario *s, const struct run_options *options)
 {
-    const struct target *target = options->target;
-    const bool can_lend =
-        target != NULL && target_can(target, HAS_VIRTUAL_TIME) && target_can(target, HAS_ETCD_API);
+    const bool can_lend = options->target != NULL && target_can(options->target, HAS_VIRTUAL_TIME);
     return can_lend ? scenario_warm_up_hash(s) : 0;
 }
 

@@ -58,6 +58,9 @@ static void report(struct run *run, struct slice bytes, void *data, struct buf *
 
 void forks_begin(struct shrinking *sh)
 {
+    if (!target_can(sh->shrink->target, HAS_ETCD_API)) {
+        return; /* the members of a store run as applications, which cannot be lent */
+    }
     sh->warm_ups =
         warm_ups_new(&(struct checkpoint_options){.create = create, .report = report, .data = sh});
 }
@@ -78,7 +81,7 @@ bool forks_try(struct shrinking *sh, const struct scenario *s, uint64_t seed, bo
                struct tally *tally, bool *same)
 {
     const struct run_options options = attempt_options(sh, seed);
-    if (warm_up_kind(s, &options) == 0) {
+    if (sh->warm_ups == NULL || warm_up_kind(s, &options) == 0) {
         return false;
     }
     const struct request request = {seed, sh->best.events, *tally, sh->stops_early, sh->recurs,

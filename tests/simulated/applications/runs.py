@@ -309,7 +309,7 @@ class Commands(Case):
         self.assertIn("the same in another process", said)
         hashed = re.search("trace-hash: .*", said)[0]
         self.assertIn(hashed, self.again(said, "run", code=7, options="--verbose --blame=off"))
-        self.assertIn("the same run as recorded", self.again(said, "replay", code=7))
+        self.assertIn("the same run as recorded", self.again(said, "replay", code=7, options="--simulate"))
         for command in "campaign", "compare":
             said = self.quorate(command, "t.yaml", "--seeds", "1..1", "--db", "c.db", "--app", TURNS, *beside, code=7)
             self.assertIn(hashed, self.again(said, "run", code=7, options="--verbose --blame=off"))

@@ -66,7 +66,7 @@ class Options(Case):
                             "--app", f"w=API_TOKEN='{MARK} token' sh show.sh --user bob:{MARK}-bob", code=UNMET)
         self.assertIn("got $API_TOKEN and bob:$BOB_PASSWORD", said)
         self.env.update(API_TOKEN=f"{MARK} token", BOB_PASSWORD=f"{MARK}-bob")
-        replay = re.search(r"quorate replay .*", said)[0]
+        replay = re.search(r"quorate replay .*", said)[0].replace("replay", "replay --simulate", 1)
         self.assertIn('--root-password "$MY_PASSWORD"', replay)
         self.assertIn("the same run as recorded", self.execute(["sh", "-c", replay], UNMET))
         self.assertEqual(self.private_files(), {"r.db"})

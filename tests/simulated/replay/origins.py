@@ -215,7 +215,7 @@ class CallsOfApplications(Case):
         app = "--app", "w=quoratectl put job 1; quoratectl user add u:secret; python3 post.py; quoratectl lock m true; sleep 99"
         self.quorate("run", self.scenario(f"{THREE}\napps: {{w: {{}}}}\nprobe: {{put: 1s}}\nuntil: 3s"), "--db", "r.db", *app)
         replay = "replay", "--db", "r.db", *app
-        put, = json.loads(self.quorate(*replay, "--key", "job", "--method", "Put", "--json"))["calls"]
+        put, = json.loads(self.stdout(*replay, "--key", "job", "--method", "Put", "--json"))["calls"]
         self.assertEqual((put["client"], put["method"], put["end"]), ("w.1", "Put", "ok"))
         self.assertIn('Put {key: "job", value: "1"}', self.quorate(*replay, "--call", str(put["call"])))
         self.assertRegex(self.quorate(*replay, "--method", "Range", "--only", "w.1"),

@@ -1,4 +1,4 @@
-/* Keeps the outputs up to date while the tests run, in case that this process is killed.
+/* Keeps the outputs up to date while the tests run, in case this process is killed.
  *
  * The results file gets each verdict at once. The JUnit report can only be written whole, so a
  * large suite writes it once for several short tests. Until then it shows them as unfinished. */

@@ -536,10 +536,13 @@ void suite_open_test(struct suite *suite, struct suite_test *test)
     }
 }
 
-/* Opening reads the whole of an image, and renders a chart. A pipe can be read only once. */
+/* Opening reads the whole of an image, and renders a chart. A pipe can be read only once. The files
+ * that an application names are a part of the test's checksum, but earlier tests may write them. */
 static bool can_open_again(const struct suite_test *test)
 {
-    if (apps_of(test)->image_count > 0 || members_are_pods(&apps_of(test)->member)) {
+    const struct app_commands *apps = apps_of(test);
+    if (apps->count > 0 || apps->checksum != 0 || apps->image_count > 0 ||
+        members_are_pods(&apps->member)) {
         return false;
     }
     const struct text_list paths = find_paths(test->entry, mem_pool_mem(test->pool));

@@ -84,12 +84,12 @@ class Waiting(Case):
         self.assertEqual(self.failed_in_junit(), {f"t{i}" for i in range(3, 4 * LARGE + 1)})
         self.assertEqual([self.stored(test)[0] for test in ("t1", "t2", "t3")], ["pass", "pass", "unfinished"])
 
-    def test_a_test_whose_files_change_meanwhile_is_unfinished_and_a_pipe_is_read_once(self):
+    def test_a_changed_scenario_makes_a_test_unfinished_but_an_application_file_or_a_pipe_does_not(self):
         self.scenario("cases/removed")
         self.scenario("cases/kept")
         os.mkfifo(self.dir / "pipe.yaml")
         self.write("job.sh", "exec sleep 9")
-        self.write("job.yaml", "version: 2\nscenario: job\nmembers: 1\napps: {job: {}}\nuntil: 1s\n")
+        self.write("job.yaml", "version: 2\nscenario: job\nmembers: 1\nprobe: {put: 200ms}\napps: {job: {}}\nuntil: 1s\n")
         self.write_suite(LARGE, t1="scenarios: cases/removed.yaml", t2="scenarios: cases",
                          t3="scenarios: job.yaml, app: {job: sh job.sh}", last="scenarios: pipe.yaml")
         process = self.start("--shard", "1/1000", "-o", "quorate-results")
@@ -98,10 +98,10 @@ class Waiting(Case):
             self.write("job.sh", "exec sleep 8")
             pipe.write(self.read("good.yaml"))
         self.assertEqual(process.wait(), UNFINISHED)
-        self.assertEqual(self.failed_in_junit(), {"t1", "t2", "t3"})
+        self.assertEqual(self.failed_in_junit(), {"t1", "t2"})
         self.assertIn('no scenario "cases/removed.yaml"', self.stored("t1")[2])
-        for test in ("t2", "t3"):
-            self.assertEqual(self.stored(test)[1], "not run: its files have changed since the suite began")
+        self.assertEqual(self.stored("t2")[1], "not run: its files have changed since the suite began")
+        self.assertEqual(self.stored("t3")[0], "elsewhere")  # its only run belongs to another shard
 
     def test_an_application_that_no_scenario_has_is_refused(self):
         self.write_suite(LARGE, t2="scenarios: good, app: {job: 'sleep 1'}")

@@ -1,9 +1,11 @@
 """Makes docs/reference/keys.md from the definitions of `quorate scenario schema`.
 
-A default is the end of a key's description, after "; default: ". An example is the first short use of the key in the
-manual or in a shipped scenario, or else a value of its type."""
+A default is the end of a key's description, after "; default: ". An example is the first short use of the key in a
+shipped scenario or in the manual, or else a value of its type. A key that several tables share has its row only in the
+first."""
 
 import sys
+import textwrap
 
 import yaml
 
@@ -11,8 +13,9 @@ from manual import ROOT, blocks, user_pages
 
 HEAD = """# Scenario keys
 
-A file is a [scenario](#scenario); [scenarios.md](scenarios.md) explains how its parts work together. A key without a
-default has no effect if it is omitted. A `vary` placeholder, such as `"${timeout}"`, can replace any value.
+This page lists every key of a scenario file, beginning with [those at the top level](#scenario).
+[Scenario files](scenarios.md) explains how they work together. A key without a default has no effect if you omit it.
+A placeholder such as `"${timeout}"` can replace any value; the key `vary` lists what it stands for.
 """
 # For each plain type: its name on the page, what it looks like, and a value that suits any key.
 TYPES = {
@@ -59,6 +62,7 @@ class Reference:
         self.definitions = definitions
         self.tables = ["scenario"]
         self.examples = {}
+        self.first_table = {}  # for each row without its example, the table that shows it
 
     def forms(self, schema):
         """Yields the alternatives of a value, each with the name of its definition or ""."""
@@ -106,6 +110,7 @@ class Reference:
         return " or ".join(words) or "anything"
 
     def example(self, key, row):
+        """Returns a value for the key, or None if it takes free text and nothing uses it."""
         used = min(self.examples.get((key, str(row)), []), key=rank, default=None)
         if used is not None:
             return used
@@ -119,23 +124,36 @@ class Reference:
             if form.get("type") == "object":
                 pairs = (f"{inner}: {self.example(inner, form['properties'][inner])}" for inner in required(form))
                 return "{" + ", ".join(pairs) + "}"
-        sys.exit(f"`{key}` ({row['description']}) has no example; use it in the manual or in a shipped scenario")
+        return None
 
     def table(self, name):
         definition = self.definitions[name]
-        yield f"\n## {name}\n\n| key | meaning | type | default | example |\n| --- | --- | --- | --- | --- |"
+        lines, shared = [], {}
         for key, row in definition["properties"].items():
             meaning, _, default = row["description"].partition("; default: ")
             default = "*required*" if key in required(definition) else default
-            cells = f"`{key}`", meaning, self.type_of(row), default, f"`{key}: {self.example(key, row)}`"
-            yield "| " + " | ".join(cell.replace("|", r"\|") for cell in cells) + " |"
+            cells = f"`{key}`", meaning, self.type_of(row), default
+            first = self.first_table.setdefault(cells, name)
+            if first == name:
+                example = self.example(key, row)
+                cells += ("" if example is None else f"`{key}: {example}`",)
+                lines.append("| " + " | ".join(cell.replace("|", r"\|") for cell in cells) + " |")
+            else:
+                shared.setdefault(first, []).append(f"`{key}`")
+        yield f"\n## {name}"
+        if lines:
+            yield "\n| key | meaning | type | default | example |\n| --- | --- | --- | --- | --- |"
+            yield from lines
+        if shared:
+            groups = ", and ".join(f"{', '.join(keys)} as in [{first}](#{first})" for first, keys in shared.items())
+            yield "\n" + textwrap.fill(f"`{name}` {'also takes' if lines else 'takes'} {groups}.", 120, break_on_hyphens=False)
 
 
 def page(definitions):
     reference = Reference(definitions)
-    texts = [text for path in user_pages() for text in blocks(path, "yaml")]
-    for pattern in "scenarios/*.yaml", "examples/*/*.yaml", "scenarios/*/*.yaml":
-        texts += [path.read_text() for path in sorted(ROOT.glob(pattern))]
+    texts = [path.read_text() for pattern in ("scenarios/*.yaml", "examples/*/*.yaml", "scenarios/*/*.yaml")
+             for path in sorted(ROOT.glob(pattern))]
+    texts += [text for path in user_pages() for text in blocks(path, "yaml")]
     for text in texts:
         for document in yaml.compose_all(text, yaml.CSafeLoader):
             reference.collect(document, definitions["scenario"])

@@ -131,6 +131,8 @@ static void note_oldest(const struct reading *r, struct key_span span,
     }
 }
 
+/* A `mirror` may load its range in pages, so a page counts for the keys that it spans. A count or a
+ * filter by revision does not show the whole content of the range, and counts as no read. */
 static void note_range(const struct reading *r, const Etcdserverpb__RangeRequest *q,
                        const Etcdserverpb__RangeResponse *a)
 {

@@ -56,8 +56,10 @@ static bool has_unmet_expectation_since(const struct journal *journal, int64_t t
     return false;
 }
 
-/* A stall that has ended the run, such as one in the warm-up, is more than a warning: the
- * application has not been tested. */
+/* `known-stalls: warn` is for scenarios that test an application and not etcd. It accepts a known
+ * bug of etcd that stalls the cluster, or that involves a call of an application after which no
+ * expectation fails. A stall that has ended the run, such as one in the warm-up, is more than a
+ * warning: the application has not been tested. */
 static enum acceptance acceptance_of(const struct journal *journal, const struct failure *f)
 {
     if (is_listed_as_known(journal, f)) {

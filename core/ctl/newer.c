@@ -1,4 +1,5 @@
-/* Flags and output that etcdctl has gained since 3.4. */
+/* Flags and output that etcdctl has gained since 3.4. The warnings, global flags and `make-mirror`
+ * flags of newer versions are not imitated. */
 #include "base/assert.h"
 #include "base/json.h"
 #include "private.h"

@@ -43,6 +43,7 @@ static unsigned disk_effects(const struct action *a)
     return (damages ? DAMAGES_DATA : 0) | (fills ? TAKES_DISK_SPACE : 0);
 }
 
+/* A firewall rule makes its links count as faulty while it lasts, even if no packet matches. */
 static unsigned link_effects(const struct action *a)
 {
     const struct net_fault *f = &a->link.fault;

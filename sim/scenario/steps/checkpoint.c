@@ -1,4 +1,8 @@
-/* Reads `checkpoint`, the time until which a group of seeds shares one run. */
+/* Reads `checkpoint`, the time until which a group of seeds shares one run.
+ *
+ * The seeds of a group also share the time of the next random fault, and the state of any random
+ * generator that a program has already seeded. A failure before the checkpoint counts once for each
+ * seed. Real processes ignore the key. */
 #include "base/macros.h"
 #include "syntax/schema.h"
 

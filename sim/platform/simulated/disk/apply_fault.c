@@ -1,4 +1,7 @@
-/* Applies faults to single requests, and corrupts durable bytes. */
+/* Applies faults to single requests, and corrupts durable bytes.
+ *
+ * Faults of reads (`flip`, `stale`, `short-reads`) do not reach a memory mapping such as etcd's
+ * database, whereas corruption of stored data (`rot`) shows there at once. */
 #include <string.h>
 
 #include "base/assert.h"

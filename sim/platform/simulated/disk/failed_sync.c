@@ -1,5 +1,9 @@
 /* The pages that a failed sync has marked clean. Reads return their new bytes, which the platter
- * does not have, until they are written again, evicted, or lost with the power. */
+ * does not have, until they are written again, evicted, or lost with the power.
+ *
+ * As on Linux, each open file description gets the error once; its next sync succeeds without
+ * writing these pages. POSIX_FADV_DONTNEED evicts them, a read with O_DIRECT returns the old bytes,
+ * and a later write makes the whole page dirty again. */
 #include <string.h>
 
 #include "base/macros.h"

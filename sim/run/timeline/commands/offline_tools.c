@@ -1,4 +1,5 @@
-/* Commands for which an unmodified server's own tool runs in the place of quoratectl. */
+/* Commands for which an unmodified server's own tool runs in the place of quoratectl. Faults can
+ * give such a tool I/O errors, but never crash it or cut its power. */
 #include "base/text.h"
 #include "commands_impl.h"
 #include "journal/command.h"

@@ -1,5 +1,8 @@
 /* Reads the bodies of a call of etcd's JSON API, as its gateway does: a message is complete with
- * its closing brace, and what follows the only request of a call is ignored. */
+ * its closing brace, and what follows the only request of a call is ignored.
+ *
+ * A request with URL-safe base64, or with a number like 1e3, is not converted. If the member
+ * accepts it, the call stays unchecked. */
 #include "base/macros.h"
 #include "base/text.h"
 #include "engine/engine.h"

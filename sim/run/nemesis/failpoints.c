@@ -8,7 +8,11 @@
  * types: their methods keep a part of their chance, for short pauses only.
  *
  * A run with `conflicts` has only short pauses, one at a time, so that no other pause blocks the
- * conflicting requests. They are spread evenly over the run and over the functions. */
+ * conflicting requests. They are spread evenly over the run and over the functions.
+ *
+ * If an instance starts several Go binaries, only the first gets random failpoints. A real machine
+ * seldom pauses one goroutine for a second, so a failure that needs a long pause may be rare
+ * there. */
 #include "timeline/failpoints.h"
 #include "base/duration.h"
 #include "base/hash.h"

@@ -1,5 +1,7 @@
 /* Single steps of advice, with commands for the user's own members. Every word from the user's
- * files is quoted, because these commands are pasted into a shell. */
+ * files is quoted, because these commands are pasted into a shell.
+ *
+ * The steps for a static pod assume the paths of kubeadm. */
 #include <ctype.h>
 
 #include "base/assert.h"

@@ -9,7 +9,9 @@
  *   recurrence  A few steps recur, at intervals or at events of the protocol. This gives a failure
  *               that needs lucky timing many chances in one run.
  *
- * In between, large_cuts.c removes other parts of the run, which makes the trials cheaper. */
+ * In between, large_cuts.c removes other parts of the run, which makes the trials cheaper.
+ *
+ * This works worst on rare failures of quorum walks, which may keep all of their steps. */
 #include <string.h>
 #include <sys/types.h>
 #include <unistd.h>

@@ -1,6 +1,9 @@
 /* Files of the real machine that have several paths: hard links, and the entries of the working
  * folder's parents. The first change copies such a file to the disk, and its other paths then have
- * to lead to that copy. */
+ * to lead to that copy.
+ *
+ * A new file in a parent is listed only under the path by which it was created. A hard link misses
+ * a write through another name if that name is renamed or removed before the link is next used. */
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/hash.h"

@@ -1,5 +1,7 @@
 /* Decides whether the faults of a link let one TCP packet pass. A fault may select packets by their
- * port, size and connection, so the answer depends on the pipe and not only on its link. */
+ * port, size and connection, so the answer depends on the pipe and not only on its link.
+ *
+ * A fault cannot select packets by their source port. */
 #include "base/macros.h"
 #include "impl.h"
 

@@ -1,5 +1,7 @@
 /* The queue in front of a link whose `rate` is limited. Each chunk, record and datagram gets its
- * time of arrival when it is sent, so the end of the fault has to bring these times forward. */
+ * time of arrival when it is sent, so the end of the fault has to bring these times forward.
+ *
+ * Each link has a queue of its own, so links cannot share one limit. */
 #include "base/macros.h"
 #include "impl.h"
 

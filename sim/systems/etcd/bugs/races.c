@@ -1,4 +1,9 @@
-/* The known bugs of etcd that concern races and crashes in rare operations. */
+/* The known bugs of etcd that concern races and crashes in rare operations.
+ *
+ * Some forms of snapshot-waits-for-dead-peer fail as audit/first-read, without the bug's name. The
+ * default log of etcd 3.4 does not show when a member opens its database or which snapshot it
+ * begins to install, so with that log a few bugs around starts and snapshots count as new
+ * failures. */
 #include "evidence.h"
 
 #include "base/text.h"

@@ -1,7 +1,8 @@
 /* Limits the memory of a log that is being opened. The replayed entries borrow from the bytes of
  * their segments. Once those exceed storage_options.payload_bytes, the payloads that a boot needs
  * are copied, and the segments are freed. The other entries are spilled (raft/entry.h), and
- * storage_read_entries reads them again. */
+ * storage_read_entries reads them again. Before it loads any keys, a starting member thus holds one
+ * segment and about 40 bytes for each entry of the log. */
 #include "base/assert.h"
 #include "internal.h"
 

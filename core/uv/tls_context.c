@@ -2,7 +2,12 @@
  *
  * Before each handshake, the files are read again if one was replaced. A new certificate and its
  * key are two files, so for a moment they may not fit each other; the old pair stays in use until
- * they do. */
+ * they do.
+ *
+ * OpenSSL is stricter than Go in two cases. With TLS 1.2, it signs with the key of an ECDSA server
+ * certificate only if the key usage, if there is one, includes digitalSignature. And it treats a
+ * certificate with the subject of its CA as self-signed, unless it has an authority key identifier;
+ * Go tries the CA's key. */
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>

@@ -11,7 +11,12 @@
  * LOOK_NS has counted since the last, the process is slow, and LOOK_NS count, so that leases end on
  * a busy machine too. Of other times, one part in DRIFT_PART does not count, because the clock may
  * be that fast. Expired leases live for another GRACE_NS, which covers one jump that is too short
- * to be noticed. */
+ * to be noticed.
+ *
+ * So no lease ends early as long as the clock is at most 0.1 % fast, jumps below GRACE_NS add up to
+ * less than GRACE_NS, and fewer than SLOW_LOOKS larger ones come in quick succession. A lease may
+ * end late by 0.5 s plus 0.1 % of its time to live. Each larger jump adds LOOK_NS to that, and a
+ * pause of the process adds its duration. */
 
 #include "lease/leases.h"
 #include "base/assert.h"

@@ -4,6 +4,9 @@
  * Meanwhile the member votes and appends entries, but applies none and does not campaign. Calls
  * that need keys wait (read_await_keys), and watches get no events. The log begins after the
  * snapshot, so there is no way back: as at a start, the member exits if it cannot read the file.
+ * A transfer of the leadership to it fails. If the leader fails, and the quorum needs this member
+ * but its log is the newest, there is no leader until the load ends. Leases are still renewed; with
+ * --auth-strict, a renewal waits if it is denied or its login is newer than the snapshot.
  *
  * A voter acknowledges the snapshot and later entries at once, because the quorum may need it. Any
  * other member does so only after the load: leaders of all releases promote a learner for its

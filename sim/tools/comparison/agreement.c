@@ -2,7 +2,10 @@
  *
  * `time-until-all-serve` begins at the end of the last fault, and ends with the last gap of more
  * than a second between the acknowledged writes of any one member. If such a gap lasts until the
- * end of the timeline, the value is `never` (null in JSON). It is not measured with --during. */
+ * end of the timeline, the value is `never` (null in JSON). It is not measured with --during.
+ * It counts only the writes of a client whose one endpoint is that member, so a scenario needs such
+ * a client for each member. The scenario should also name the leader: otherwise a fault hits
+ * members with different roles in different runs. */
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/json.h"

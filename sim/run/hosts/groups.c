@@ -1,4 +1,5 @@
-/* The groups of a process, which units, sudo and su choose. */
+/* The groups of a process, which units, sudo and su choose. They add the memberships in
+ * /etc/group, whereas a login by ssh has only the user's own group. */
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"

@@ -30,7 +30,7 @@ static bool is_certificate_name(const char *path)
 {
     static const char *const suffixes[] = {".pem", ".crt", ".cert", ".cer"};
     const char *suffix = strrchr(path, '.');
-    return text_is_among(suffix, suffixes, COUNT(suffixes) && suffix != NULL);
+    return suffix != NULL && text_is_among(suffix, suffixes, COUNT(suffixes));
 }
 
 static int is_searched(const struct dirent *entry)

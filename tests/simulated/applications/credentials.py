@@ -93,6 +93,15 @@ class Certificates(Case):
         self.assertIn("not valid yet by the simulated clock", runbook(self, CLIENT_TLS, *ALONE, "--date=2020-01-01", code=UNDECIDED))
         self.assertIn("YYYY-MM-DD", runbook(self, "", "--date=2027-02-30", code=INVALID))
 
+    def test_the_clock_follows_certificates_with_each_usual_suffix(self):
+        self.execute(["bash", "-c", f"{OPENSSL}new_ca .ca"])
+        file = self.dir / ".ca/ca.pem"
+        for suffix, code in ("crt", 0), ("cert", 0), ("cer", 0), ("txt", UNMET):
+            with self.subTest(suffix):
+                file = file.rename(self.dir / f"ca.{suffix}")
+                script = f"etcdctl put a 1; openssl verify -CAfile {file.name} {file.name}"
+                runbook(self, script, "--members=1", "--effect=keys=a", code=code)
+
     def test_a_pod_serves_only_tls(self):
         pods(self, f"{POD_HTTPS}{POD} --auto-tls")
 

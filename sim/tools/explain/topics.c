@@ -146,9 +146,10 @@ static const struct verdict_advice verdicts[] = {
      "Read the member's last log lines, above the line `FAIL`, and the line `cause`. `quorate "
      "replay --kinds log` prints its whole log."},
     {"undecided", EXIT_UNDECIDED,
-     "No bug was found, and the run is no pass either. Read the reason that it prints: the "
-     "scenario may need more requests or time, a program may use an unsupported system call, or "
-     "the machine may lack memory, disk space or CPU."},
+     "No bug was found, and the run is no pass either. Read the lines `UNDECIDED` and `advice`. "
+     "If a step never took effect, correct it or give it `optional: true`. The scenario may also "
+     "need more requests or time, a program may use an unsupported system call, or the machine "
+     "may lack memory, disk space or CPU."},
     {"unmet", EXIT_UNMET,
      "Your own expectation, test or application failed. The line `FAIL` has the expected and the "
      "actual value, or the application's exit code. `quorate run --verbose` shows what it "

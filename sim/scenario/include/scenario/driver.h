@@ -1,5 +1,5 @@
 /* The driver of another Raft store: one executable that starts its servers and talks to them.
- * docs/guides/store.md describes the protocol. */
+ * docs/reference/driver.md describes the protocol. */
 #ifndef SCENARIO_DRIVER_H
 #define SCENARIO_DRIVER_H
 

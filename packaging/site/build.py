@@ -9,6 +9,7 @@ import json
 import shutil
 import sys
 import tempfile
+from collections.abc import Iterator
 from dataclasses import asdict
 from html import escape
 from pathlib import Path
@@ -19,15 +20,12 @@ from mkdocs.config import load_config
 from mkdocs.plugins import BasePlugin
 from mkdocs.structure.toc import get_toc
 
-from pages import HOME, SECURITY, Manual, address
+from pages import HOME, Manual, Page, address, plain
 from sections import sections_of
 
 HERE = Path(__file__).resolve().parent
 INDEX = Path("docs/README.md")
 REPORTS = Path("reports/README.md")
-# The sections of the navigation, by their directory in docs. The index gives the pages and their order.
-SECTIONS = {"start": "Start", "guides": "Guides", "concepts": "Concepts", "reference": "Reference",
-            "server": "The server", "contributors": "For contributors"}
 LUNR = {"lunr.js": "/usr/share/javascript/lunr/lunr.min.js", "lunr.copyright": "/usr/share/doc/libjs-lunr/copyright"}
 
 
@@ -45,25 +43,32 @@ class Rendered(BasePlugin):  # type: ignore
         return rendered.html
 
 
+def list_entries(index: Page) -> Iterator[tuple[str, Path]]:
+    """Yields the target of each link that stands in a list, with the heading above that list."""
+    heading = ""
+    for number, token in enumerate(index.tokens):
+        if token.type == "heading_open":
+            heading = plain(index.tokens[number + 1])
+        elif token.type == "bullet_list_open" and token.level == 0 and token.map:
+            first, last = token.map
+            yield from ((heading, link.page) for link in index.links if first < link.line <= last)
+
+
 def navigation(manual: Manual) -> list[object]:
-    """Returns MkDocs' `nav`. Pages outside docs that the index links to are listed as pages for contributors."""
-    sections: dict[str, list[str]] = {directory: [] for directory in SECTIONS}
-    # The introduction of the index may mention a page before its list does.
-    listed = list(dict.fromkeys(link.page for link in reversed(manual.pages[INDEX].links)))[::-1]
-    for page in listed:
-        directory = page.parts[1] if page.parts[0] == "docs" else "concepts" if page == SECURITY else "contributors"
-        if page in (HOME, INDEX) or page.is_relative_to(REPORTS.parent) or manual.pages[page].is_generated:
-            continue
-        if directory in sections:
-            sections[directory].append(str(page))
-        else:
-            manual.errors.append(f"{page} is in no section of the site; move it, or add a section in {__file__}")
+    """Returns MkDocs' `nav`. Each heading of the index is a section, with the pages that the list below it links to."""
+    sections: dict[str, list[str]] = {}
+    listed = {HOME, INDEX}
+    for heading, page in list_entries(manual.pages[INDEX]):
+        if page in listed:
+            manual.errors.append(f"{INDEX} lists {page} twice; the navigation has one place for each page")
+        listed.add(page)
+        sections.setdefault(heading, []).append(str(page))
     for file in sorted((manual.source / "docs").rglob("*.md")):
-        if (page := file.relative_to(manual.source)) not in [INDEX, *listed]:
-            manual.errors.append(f"{INDEX} has no link to {page}, so the navigation would omit it")
+        if (page := file.relative_to(manual.source)) not in listed:
+            manual.errors.append(f"{INDEX} has no link to {page} in a list, so the navigation would omit it")
     reports = [str(page) for page in sorted(manual.pages, key=lambda page: (len(page.parts), page))
                if page.match("reports/*/README.md") and not manual.pages[page].is_generated or page == REPORTS]
-    groups = {SECTIONS[directory]: pages for directory, pages in sections.items()} | {"Bug reports": reports}
+    groups = sections | {"Bug reports": reports}
     return [str(HOME), str(INDEX), *({title: pages} for title, pages in groups.items() if pages)]
 
 

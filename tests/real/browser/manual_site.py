@@ -135,7 +135,7 @@ class Site(unittest.TestCase):
 
 
 class SmallManual(unittest.TestCase):
-    PAGES = {"README.md": "# Home\n\n[index](docs/README.md)\n", "docs/README.md": "# Index\n\n[a](guides/a.md)\n",
+    PAGES = {"README.md": "# Home\n\n[index](docs/README.md)\n", "docs/README.md": "# Index\n\n## Guides\n\n* [a](guides/a.md)\n",
              "examples/x/run.sh": "echo '<b>'\n", "packaging/withheld.txt": ""}
     REPORTS = {"docs/guides/a.md": "# A\n\n[reports](../../reports/x)\n",
                "reports/x/README.md": "# X\n\n| report |\n| --- |\n| [Crash](crash.md) |\n| [Hang](hang.md) |\n",
@@ -156,6 +156,17 @@ class SmallManual(unittest.TestCase):
         for error in ("a.md:3: broken link b.md", "a.md:4: broken link ../README.md#gone", "a.md:5: the picture",
                       "no link to docs/guides/new.md"):
             self.assertIn(error, done.stderr)
+
+    def test_headings_of_the_index_are_the_sections_of_the_navigation(self):
+        index = "# Index\n\nSee [b](b.md).\n\n## Operators\n\n* [c](guides/c.md)\n\n## Developers\n\n* [b](b.md),\n  [a](guides/a.md)\n"
+        pages = {"docs/README.md": index, "docs/guides/a.md": "# A\n", "docs/b.md": "# B\n", "docs/guides/c.md": "# C\n"}
+        done = self.build(pages)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        navigation = re.search(r"<nav.*</nav>", (self.top / "site/index.html").read_text(), re.S)[0]
+        self.assertEqual(re.findall(r">(\w+)<", navigation), ["Home", "Index", "Operators", "C", "Developers", "B", "A"])
+        done = self.build(pages | {"docs/README.md": index + "* [c](guides/c.md)\n"})
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("lists docs/guides/c.md twice", done.stderr)
 
     def test_list_alone_decides_which_reports_are_published(self):
         for listed, published in ("crash hang", ""), ("crash", "hang"), ("", "crash hang"):

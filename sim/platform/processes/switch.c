@@ -1,7 +1,7 @@
 /* Opens and closes the switch, and connects it to libuv's loop.
  *
- * All packets pass through that one thread, so large values are several times slower than with the
- * proxy. Behind the proxy, however, latency between sites does not delay the TCP handshake. */
+ * All packets pass through the thread of that loop, so large values are several times slower than
+ * with the TCP proxy. Unlike the proxy, the switch also delays TCP handshakes between sites. */
 #include <errno.h>
 #include <sys/timerfd.h>
 #include <unistd.h>

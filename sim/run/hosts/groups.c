@@ -1,4 +1,4 @@
-/* The groups of a process, which units, sudo and su choose. They add the memberships in
+/* The groups of a process. Units, sudo and su choose them, and add the user's memberships in
  * /etc/group, whereas a login by ssh has only the user's own group. */
 #include "base/each.h"
 #include "base/macros.h"

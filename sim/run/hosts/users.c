@@ -1,7 +1,7 @@
 /* The accounts of a machine. Each user has a group with the same name and ID.
  *
- * Each name in `ssh NAME@HOST` gets an account with a home. It is added to the installed
- * /etc/passwd, so a script that has changed that file has to create further accounts itself. */
+ * A name in `ssh NAME@HOST` gets an account with a home, up to USERS_MAX. The account is added only
+ * to the original /etc/passwd, so a script that has changed that file has to create it itself. */
 #include "base/text.h"
 #include "impl.h"
 

@@ -341,8 +341,8 @@ static const char *login_of(const struct call_table *table, const struct journal
     return NULL;
 }
 
-/* The outage begins once the instances have started, and outlasts their longest lease, so that the
- * calls after it are those with which they register again. */
+/* The outage begins STEADY_NS after the instances have started, and outlasts their leases of up to
+ * TTL_MAX_NS, so that the calls after it include those with which they register again. */
 static void plan_outage(struct listing *l, int64_t started_ns)
 {
     struct call_table *table = l->table;

@@ -11,7 +11,7 @@
  *
  * In between, large_cuts.c removes other parts of the run, which makes the trials cheaper.
  *
- * This works worst on rare failures of quorum walks, which may keep all of their steps. */
+ * The search works worst on rare failures of quorum walks, where it may remove no step. */
 #include <string.h>
 #include <sys/types.h>
 #include <unistd.h>

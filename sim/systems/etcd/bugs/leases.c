@@ -1,8 +1,10 @@
 /* The known bugs of etcd that concern leases, locks and elections.
  *
  * renewal-after-revocation covers the whole first election timeout unless the leader has shown the
- * end of the lease, so it can claim a new bug in that time. etcd does not detect a jump of its
- * monotonic clock, so a lease may expire early by the size of the jump. */
+ * end of the lease, so a new bug in that time can be mistaken for it.
+ *
+ * etcd does not detect a jump of its monotonic clock, so a lease may expire early by the size of
+ * the jump. */
 #include "leases.h"
 #include "evidence.h"
 #include "fields.h"

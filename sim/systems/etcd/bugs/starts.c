@@ -1,8 +1,8 @@
 /* The known bugs of etcd that concern members that start, restart or stop.
  *
- * A cause has to last for STALL_NS. With a small election timeout a run can miss a deadline sooner,
- * and the stall then counts as new. Conversely, join-waits-for-version cannot see which peer a
- * member asks, so it can claim a new bug. */
+ * A stall matches a bug only if the bug's cause has lasted for STALL_NS. With a small election
+ * timeout a run can miss a deadline sooner, and the stall may then count as new. Conversely, a new
+ * bug can be mistaken for join-waits-for-version, which cannot see which peer a member asks. */
 #include "base/text.h"
 #include "evidence.h"
 

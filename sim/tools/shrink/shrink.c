@@ -545,20 +545,21 @@ static void explain(struct shrinking *sh)
                    shrink->complete ? ": written as `calls` they did not fail" : "");
     }
     if (!shrink->complete) {
-        buf_printf(out, "it may shrink further: a stage used up its %stime (%s allows more)\n",
-                   shrink->counts_wall_time ? "" : "CPU ",
-                   shrink->limits_cpu ? "--cpu-time" : "--time");
+        buf_printf(
+            out, "the file may shrink further: a stage used up its %stime (%s allows more)\n",
+            shrink->counts_wall_time ? "" : "CPU ", shrink->limits_cpu ? "--cpu-time" : "--time");
         return;
     }
     if (sh->varied || sh->steady) {
-        buf_add_str(out, "it shrinks no further: smaller files failed with fewer seeds\n");
+        buf_add_str(out, "the file shrinks no further: smaller files failed with fewer seeds\n");
     } else if (shrink->now.steps > 0 || shrink->now.requests > 0) {
-        buf_printf(out,
-                   "it shrinks no further: without any one of these %s, none of %llu seeds fails\n",
-                   shrink->now.requests == 0 ? "steps"
-                   : shrink->now.steps == 0  ? "requests"
-                                             : "steps and requests",
-                   (unsigned long long)attempt_seeds(sh, shrink->seeds));
+        buf_printf(
+            out,
+            "the file shrinks no further: without any one of these %s, none of %llu seeds fails\n",
+            shrink->now.requests == 0 ? "steps"
+            : shrink->now.steps == 0  ? "requests"
+                                      : "steps and requests",
+            (unsigned long long)attempt_seeds(sh, shrink->seeds));
     }
     if (shrink->now.requests > 0 && !sh->idle) {
         buf_add_str(out,

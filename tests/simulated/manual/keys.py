@@ -122,8 +122,9 @@ class Reference:
             if name in TYPES and TYPES[name][2]:
                 return TYPES[name][2]
             if form.get("type") == "object":
-                pairs = (f"{inner}: {self.example(inner, form['properties'][inner])}" for inner in required(form))
-                return "{" + ", ".join(pairs) + "}"
+                values = {inner: self.example(inner, form["properties"][inner]) for inner in required(form)}
+                if None not in values.values():
+                    return "{" + ", ".join(f"{inner}: {value}" for inner, value in values.items()) + "}"
         return None
 
     def table(self, name):

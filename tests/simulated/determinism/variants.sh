@@ -35,6 +35,7 @@ hashes() {
     "$toy_hash" 1 20 || return
     for scenario in "$source"/scenarios/*.yaml; do
         [[ $similar == *[[:space:]]"$(basename "$scenario" .yaml)"[[:space:]]* ]] && continue
+        grep -q '^needs: .*command' "$scenario" && continue # without a command to test, its run is undecided
         [[ $((number++ % stride)) = 0 || $scenario =~ $always ]] || continue
         for seed in "${seeds[@]}"; do
             printf '%s\0' "$programs" "$scenario" "$seed"

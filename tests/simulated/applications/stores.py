@@ -233,7 +233,9 @@ class ZooKeeper(Case):
 
 class Etcd(Case):
     def test_the_scenarios_for_stores_run_on_etcd(self):
-        self.quorate("campaign", "stores", "--on", "sim:etcd", "--seeds", "1..1", "--jobs", "1", "--known", "etcd-bugs", *third(1))
+        # A whole campaign has to reach each situation, and with one seed a command can go to an isolated member.
+        seeds = "1..2" if "QUORATE_ALL" in os.environ else "1..1"
+        self.quorate("campaign", "stores", "--on", "sim:etcd", "--seeds", seeds, "--jobs", "1", "--known", "etcd-bugs", *third(1))
 
 
 if __name__ == "__main__":

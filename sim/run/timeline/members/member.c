@@ -196,6 +196,21 @@ static bool repeats_exit(const struct journal *journal, const struct member *m, 
     return false;
 }
 
+/* True if a waiting step decides whether the member may exit. A start that expects only a text in
+ * the log does not. */
+static bool step_checks_exit(const struct timeline *t, const struct member *m)
+{
+    const struct member_actions *note = &t->notes[m->index];
+    if (note->waiting_exit != SIZE_MAX) {
+        return true;
+    }
+    if (note->watching_start == SIZE_MAX) {
+        return false;
+    }
+    const struct step_expect *e = &t->s->steps[note->watching_start].expect;
+    return e->ok || e->exit.op != COMPARE_NONE;
+}
+
 static void exited(struct timeline *t, struct member *m)
 {
     int code = m->node->exit_code;
@@ -211,7 +226,7 @@ static void exited(struct timeline *t, struct member *m)
     note_exit(t, m, code, *last != '\0' ? last : why);
     m->rejects_log = m->rejects_log || rejects_log(m, why);
     member_note_end(m, m->view);
-    t->events->member_exited(t->listener, m, t->notes[m->index].waiting_exit != SIZE_MAX);
+    t->events->member_exited(t->listener, m, step_checks_exit(t, m));
     /* The run has failed. The other members can still show whether data was lost. */
     m->rejects_log |= t->journal->phase == RUN_SETTLING && exit_was_reported(t->journal, m->index);
 }
@@ -266,7 +281,8 @@ static void on_ended(struct cluster *cluster, struct member *m)
 {
     struct timeline *t = container_of(cluster, struct timeline, cluster);
     struct member_actions *note = &t->notes[m->index];
-    size_t exit = note->waiting_exit;
+    const size_t start = note->watching_start;
+    const size_t exit = note->waiting_exit;
     const bool was_ended = m->view->stopping || m->node->state == TASK_KILLED;
     if (t->journal->phase == RUN_OVER) {
         return; /* the run is being freed, so the end of the process is not checked */
@@ -307,10 +323,14 @@ static void on_ended(struct cluster *cluster, struct member *m)
     if (t->pods == NULL) { /* a pod can outlast its etcd */
         member_finish_stop(t, m);
     }
-    note->waiting_exit = SIZE_MAX;
+    note->watching_start = note->waiting_exit = SIZE_MAX;
+    if (start != SIZE_MAX) {
+        t->steps[start].record->was_ended = was_ended;
+        step_conclude(t, start);
+    }
     if (exit != SIZE_MAX) {
         t->steps[exit].record->was_ended = was_ended;
-        step_finish(t, exit); /* does nothing for a `start` step, which has already finished */
+        step_finish(t, exit);
         step_conclude(t, exit);
     }
 }
@@ -365,6 +385,7 @@ void members_make(struct timeline *t)
     for (size_t i = 0; i < t->member_count; i++) {
         t->notes[i].waiting_stop = SIZE_MAX;
         t->notes[i].waiting_exit = SIZE_MAX;
+        t->notes[i].watching_start = SIZE_MAX;
         buf_init(&t->notes[i].line, t->mem);
     }
     learners_find_staying(t);

@@ -465,7 +465,7 @@ static void stop_if_done(struct timeline *t)
 {
     bool done = t->steps_left == 0 && t->journal->until_ns == INT64_MAX;
     for (size_t i = 0; i < t->member_count && done; i++) {
-        done = t->notes[i].waiting_exit == SIZE_MAX;
+        done = t->notes[i].watching_start == SIZE_MAX && t->notes[i].waiting_exit == SIZE_MAX;
     }
     t->journal->stopping = t->journal->stopping || done;
     steps_stop_if_blocked(t);
@@ -536,7 +536,7 @@ void step_watch_start(struct timeline *t, size_t index, const struct member *m)
     const int64_t now_ns = journal_now(t->journal);
     const int64_t usual_ns = MAX(MIN(START_WATCH_NS, t->journal->until_ns - now_ns - 1), 0);
     if (e->present) {
-        t->notes[m->index].waiting_exit = index;
+        t->notes[m->index].watching_start = index;
         engine_set(t->engine, &t->steps[index].late,
                    now_ns + (e->within_ns > 0 ? e->within_ns : usual_ns));
     }
@@ -563,7 +563,8 @@ void step_conclude(struct timeline *t, size_t index)
     } else if (st->record->fired_ns != NEVER_NS &&
                (kind == ACTION_EXIT || step_watches_start(step))) {
         const struct member *m = &t->members[step->action.who.items[0].member];
-        size_t *waiting = &t->notes[m->index].waiting_exit;
+        struct member_actions *note = &t->notes[m->index];
+        size_t *waiting = kind == ACTION_EXIT ? &note->waiting_exit : &note->watching_start;
         st->record->output =
             m->node != NULL ? text_copy_slice(t->journal->mem, task_output(m->node, ENV_STDERR))
                             : "";

@@ -116,9 +116,10 @@ struct member_actions {
     uint64_t disk_requests_before;
     int64_t wall_offset_ns; /* how far a step has moved the member's wall clock */
     int64_t event_ns[AIMS]; /* when the member last had each of these events; 0: never */
-    size_t waiting_stop; /* index of the step that waits for the member to stop; SIZE_MAX: none */
-    size_t waiting_exit;
-    struct buf line; /* the unfinished one of its log */
+    size_t waiting_stop;   /* index of the step that waits for the member to stop; SIZE_MAX: none */
+    size_t waiting_exit;   /* the same for an `exit` step */
+    size_t watching_start; /* the same for a start whose `expect` is not decided yet */
+    struct buf line;       /* the unfinished one of its log */
 };
 
 /* Where a member stands in Raft, across its restarts. It only times faults and counts situations.

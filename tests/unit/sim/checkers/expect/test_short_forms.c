@@ -39,7 +39,8 @@ static void test_start_and_restart_expect_an_exit_or_none(void **state)
 #define BAD_FLAG(expect) STEPS("{restart: n3, flags: {election-timeout: 1}, expect: " expect "}")
     assert_ends(BAD_FLAG("error"), VERDICT_PASS, "exits by itself");
     assert_ends(BAD_FLAG("{error: election}"), VERDICT_PASS, "exits by itself");
-    assert_ends(BAD_FLAG("{log: election}"), VERDICT_PASS, "exits by itself");
+    assert_ends(BAD_FLAG("{log: election, exit: 1}"), VERDICT_PASS, "exits by itself");
+    assert_ends(BAD_FLAG("{log: election}"), VERDICT_ABORTED, "n3 exited by itself");
     assert_ends(BAD_FLAG("{error: checksum}"), VERDICT_UNMET, "checksum");
     assert_ends(WIPED("ok"), VERDICT_UNMET, "not as expected");
     assert_details(STEPS("{restart: n3, expect: ok}"), VERDICT_PASS, ": as expected");

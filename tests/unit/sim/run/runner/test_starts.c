@@ -45,6 +45,18 @@ static void test_log_has_lines_below_the_level_of_errors(void **state)
                 VERDICT_UNMET, "still running");
 }
 
+static void test_a_start_and_an_exit_step_both_see_the_exit(void **state)
+{
+    (void)state;
+#define START_AND_EXIT(expect)                                                \
+    HEAD "members: 3\ntimeline:\n  - {stop: n1}\n"                            \
+         "  - {start: {member: n1, flags: {name: n2}}, expect: " expect "}\n" \
+         "  - {exit: n1, within: 2s}\nuntil: 8s\n"
+    assert_passes(START_AND_EXIT("{log: another member}"));
+    assert_ends(START_AND_EXIT("{log: no such line}"), VERDICT_UNMET, "no such line");
+    assert_ends(START_AND_EXIT("ok"), VERDICT_UNMET, "exit 1");
+}
+
 static void test_condition_is_checked_from_a_label_on(void **state)
 {
     struct fixture f;
@@ -105,6 +117,7 @@ int main(void)
         cmocka_unit_test(test_listed_learner_can_be_promoted),
         cmocka_unit_test(test_member_with_another_address_than_was_added_exits),
         cmocka_unit_test(test_log_has_lines_below_the_level_of_errors),
+        cmocka_unit_test(test_a_start_and_an_exit_step_both_see_the_exit),
         cmocka_unit_test(test_condition_is_checked_from_a_label_on),
         cmocka_unit_test(test_story_shows_when_a_condition_came_true),
         cmocka_unit_test(test_each_flag_of_the_server_is_taken_or_refused_with_a_reason),

@@ -31,6 +31,7 @@ static void test_a_failing_run_becomes_small(void **state)
     assert_int_equal(quorate("shrink t.yaml -o small.yaml"), 0);
     assert_says("  steps           2 -> 1\n");
     assert_says("  clients         2 -> 0\n");
+    assert_says("the file shrinks no further: without any one of these steps, none of ");
     assert_says("50 of 50 fresh seeds fail");
     assert_says("quorate campaign small.yaml --seeds 1..2 ");
     assert_says("verified twice");
@@ -50,7 +51,7 @@ static void test_a_search_that_is_cut_short_says_so(void **state)
     write_file("t.yaml", text);
     assert_int_equal(quorate("shrink t.yaml --cpu-time 1ms -o small.yaml"), 0);
     assert_says("; timeline at the time limit:\n");
-    assert_says("(--cpu-time allows more)\n");
+    assert_says("may shrink further: a stage used up its CPU time (--cpu-time allows more)\n");
     assert_says("; no time was left for fresh seeds\n");
 }
 

@@ -99,6 +99,19 @@ static bool stopped_as_removed(const struct journal *journal, const struct membe
             removal_was_requested(journal, m->ended_as));
 }
 
+/* True if quorated has an empty log, and stops because a restored or forced cluster rejects it: the
+ * cluster expects it to have the backup, or does not list it. */
+static bool is_left_out_of_recovery(const struct journal *journal, const struct member_view *m)
+{
+    const struct slice error = last_words_error(slice_str(m->last_lines));
+    if (m->exit_code != 1 || m->last != 0 || journal->epochs.count == 1) {
+        return false;
+    }
+    return text_find(error, "restored from a backup, and this member was not") >= 0 ||
+           (text_find(error, "does not list this member") >= 0 &&
+            !config_has(&journal->newest, m->ended_as));
+}
+
 /* True if the member's error is what its disk has done to it. */
 static bool reports_disk_fault(const struct member_view *m)
 {
@@ -237,6 +250,9 @@ static enum exemption_name exemption_of_error(const struct journal *journal,
     }
     if (stopped_as_removed(journal, m, why)) {
         return EXEMPTION_REMOVED_AT_START;
+    }
+    if (is_left_out_of_recovery(journal, m)) {
+        return EXEMPTION_LEFT_OUT_OF_RECOVERY;
     }
     return refuses_data ? EXEMPTION_DATA_REPLACED : EXEMPTION_NONE;
 }

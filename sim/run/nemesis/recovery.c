@@ -1,9 +1,6 @@
 /* What an operator does after the loss of a quorum: forces a new cluster from one member, or
  * restores a backup. All machines lose their power first. Some of them then join the new cluster,
- * and others return with their old data.
- *
- * On `sim`, a run can fail wrongly if the restored cluster correctly rejects a member that has lost
- * its data directory. */
+ * and others return with their old data. */
 #include "impl.h"
 
 #include "base/duration.h"

@@ -557,6 +557,40 @@ static void test_only_a_removed_member_ends_without_an_error(void **state)
     EXEMPTED(EXEMPTION_REMOVAL_UNKNOWN);
 }
 
+static void report_exit_with_empty_log(struct engine_event *event)
+{
+    struct member_view *view = run_of(event)->timeline->members[2].view;
+    const index_t last = view->last;
+    view->last = 0;
+    report_exit(event);
+    view->last = last;
+}
+
+static void test_a_recovered_cluster_may_reject_only_a_member_with_an_empty_log(void **state)
+{
+    static const char *const errors[] = {
+        "the cluster was restored from a backup, and this member was not\n",
+        "the cluster was restored from a backup, and does not list this member\n"};
+    (void)state;
+#define FORCED_FROM(member)                                    \
+    WRITTEN ", {at: 1s, crash: all}, {start: {member: " member \
+            ", flags: {force-new-cluster: true}}}]\n"
+    for (size_t i = 0; i < COUNT(errors); i++) {
+        last_words = errors[i];
+        play_changed(FORCED_FROM("n1"), 4 * SEC_NS, report_exit_with_empty_log, "");
+        EXEMPTED(EXEMPTION_LEFT_OUT_OF_RECOVERY);
+        play_changed(FORCED_FROM("n1"), 4 * SEC_NS, report_exit, "node/exit");
+        BEYOND(EXEMPTION_LEFT_OUT_OF_RECOVERY);
+        play_changed(WRITTEN ", {at: 1s, ctl: 'member remove ${n3.id}'}]\n", 4 * SEC_NS,
+                     report_exit_with_empty_log, "node/exit");
+    }
+    /* The cluster that is forced from n3 does list it. */
+    play_changed(FORCED_FROM("n3"), 4 * SEC_NS, report_exit_with_empty_log, "node/exit");
+    last_words = "cannot write the log: input/output error\n";
+    play_changed(FORCED_FROM("n1"), 4 * SEC_NS, report_exit_with_empty_log, "node/exit");
+    last_words = NULL;
+}
+
 static void test_a_disk_that_was_full_explains_only_an_error_about_space(void **state)
 {
     (void)state;
@@ -716,6 +750,7 @@ int main(void)
         cmocka_unit_test(test_a_learner_that_waits_for_it_is_promoted),
         cmocka_unit_test(test_a_leader_hands_over_before_it_stops),
         cmocka_unit_test(test_only_a_removed_member_ends_without_an_error),
+        cmocka_unit_test(test_a_recovered_cluster_may_reject_only_a_member_with_an_empty_log),
         cmocka_unit_test(test_a_disk_that_was_full_explains_only_an_error_about_space),
         cmocka_unit_test(test_only_calls_without_the_library_need_no_repetition),
         cmocka_unit_test(test_a_drawn_command_can_read_a_backup_that_was_saved),

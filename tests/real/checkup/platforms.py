@@ -175,6 +175,8 @@ class StaticPodReplacement(Kubelet, Case):
         if "status" in VARIANT:
             self.variables["NO_WAL_DIR"] = "1"  # the steps ask for it, because the failed starts have left no WAL
         self.lose_data("cy")
+        for name in "ann", "bob":
+            self.etcdctl(name, "put new 0")  # if cy was the leader, this waits for the election
         self.follow_once(self.steps("cy is unreachable", "Only if the machine" if "status" in VARIANT else None))
         self.assert_cured()
 

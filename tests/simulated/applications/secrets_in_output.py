@@ -189,7 +189,7 @@ class Scripts(Case):
         self.assertIn("LOCK_TOKEN=$LOCK_TOKEN_300\n", said)
 
     def test_the_table_of_a_runbook_does_not_break_one(self):
-        self.write("script.sh", f"etcdctl user add bob:{'x' * 40}{MARK * 40}")
+        self.write("script.sh", f"etcdctl put a 1 --user bob:{'x' * 40}{MARK * 40}")
         for form in [], ["--json"]:
             said = self.quorate("runbook", "--jobs=1", "--members=1", "--faults=interrupt", *form, "--", "sh", "script.sh")
             self.assertIn("bob:$BOB_PASSWORD", said)

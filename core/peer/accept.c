@@ -60,6 +60,7 @@ static void on_hello(struct peer_accepted *accepted, struct slice body)
     if (welcome.refusal == PEER_ACCEPTED) {
         accepted->from = hello.from;
         accepted->start = hello.start;
+        accepted->epoch = hello.epoch;
         accepted->level = hello.level;
         links_met(peers, hello.from, &hello.start, hello.level);
     }

@@ -168,6 +168,7 @@ static void on_welcome(struct peer *peer, struct slice body)
         return;
     }
     peer->start = welcome.start;
+    peer->epoch = welcome.epoch;
     peer->state = PEER_UP;
     links_met(peers, peer->id, &welcome.start, welcome.level);
     peer->up_since_ns = env_now_ns(peers->env);

@@ -33,9 +33,10 @@ struct peer {
     int64_t narrow_until_ns; /* until then, large records get extra time; see dial_send */
     int64_t busy_until_ns;   /* end of the extra time */
     int64_t pause_ns;        /* additional time until the next ping, to which the peer has agreed */
-    /* Start (log ID, boot number, process) that the peer has reported on this link; valid while the
-     * link is up. */
+    /* Start (log ID, boot number, process) and cluster epoch that the peer has reported on this
+     * link; valid while the link is up. */
     struct peer_start start;
+    uint64_t epoch;
     /* Start that the peer has reported on its newest link, dialled or accepted; boot 0: it had no
      * link. */
     struct peer_start newest;
@@ -51,6 +52,7 @@ struct peer_accepted {
     struct env_timer timer;
     member_id_t from; /* ID of the member that dialled; 0 until its hello was accepted */
     struct peer_start start;
+    uint64_t epoch;
     uint8_t level;
     int64_t heard_ns;
     int64_t pause_ns; /* additional time until the member's next ping, which it has announced */

@@ -123,35 +123,22 @@ void peers_remove(struct peers *peers, member_id_t id)
     }
 }
 
-void peers_expect(struct peers *peers, member_id_t id, uint32_t instance)
-{
-    struct peer *peer = map_get(&peers->by_id, id);
-    if (peer != NULL && peer->state == PEER_UP && peer->start.instance != instance) {
-        PROBE("peer.unexpected_dialled");
-        dial_drop(peer);
-    }
-    list_each (it, &peers->accepted) {
-        struct peer_accepted *accepted = container_of(it, struct peer_accepted, link);
-        if (accepted->from == id && accepted->start.instance != instance) {
-            PROBE("peer.unexpected_accepted");
-            accepted_drop(accepted);
-        }
-    }
-}
-
-void peers_require(struct peers *peers, uint8_t level)
+void peers_recheck(struct peers *peers)
 {
     list_each (it, &peers->dialled) {
         struct peer *peer = container_of(it, struct peer, link);
-        if (peer->state == PEER_UP && peer->level < level) {
-            PROBE("peer.older_dialled");
+        if (peer->state == PEER_UP &&
+            !peers->events->trusts(peers, peer->id, &peer->start, peer->epoch, peer->level)) {
+            PROBE("peer.unexpected_dialled");
             dial_drop(peer);
         }
     }
     list_each (it2, &peers->accepted) {
         struct peer_accepted *accepted = container_of(it2, struct peer_accepted, link);
-        if (accepted->from != 0 && accepted->level < level) {
-            PROBE("peer.older_accepted");
+        if (accepted->from != 0 && !accepted->closing &&
+            !peers->events->trusts(peers, accepted->from, &accepted->start, accepted->epoch,
+                                   accepted->level)) {
+            PROBE("peer.unexpected_accepted");
             accepted_drop(accepted);
         }
     }

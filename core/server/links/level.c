@@ -120,7 +120,7 @@ void level_decided(struct server *server, struct slice version)
         return;
     }
     server->level = level;
-    peers_require(&server->peers, (uint8_t)level);
+    peers_recheck(&server->peers);
     requests_unpark(server);
 }
 

@@ -29,12 +29,21 @@ bool links_is_published(const struct server *server)
     return own != NULL && own->instance == server->instance;
 }
 
-/* True if the peer knows a newer cluster epoch, and this member has not published itself yet. A new
- * member first receives old entries, perhaps from before that epoch. If they say that the peer was
- * removed or had another log, that is no reason to refuse it: the new epoch may have added it
- * again. */
+static bool awaits_addition(const struct server *server)
+{
+    return membership_find(&server->members, server->id) == NULL &&
+           !membership_is_removed(&server->members, server->id);
+}
+
+/* True if this member is new, and its member list may be from before the peer's cluster epoch, or
+ * from the middle of the entries that begin it. A new member first receives old entries. If they
+ * say that the peer was removed or had another log, that is no reason to refuse it: the epoch may
+ * have added it again. */
 static bool knows_better(const struct server *server, uint64_t epoch)
 {
+    if (epoch != 0 && epoch == server->members.epoch) {
+        return awaits_addition(server);
+    }
     return membership_epoch_is_newer(epoch, server->members.epoch) && !links_is_published(server);
 }
 

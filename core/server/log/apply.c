@@ -123,9 +123,7 @@ static bool apply_publish(struct server *server, struct slice body)
     }
     LOG(server->env, INFO, "updated member attributes", log_hex("member", publish.id),
         log_slice("name", publish.name));
-    if (publish.instance != 0 && server->phase < SERVER_STOPPING) {
-        peers_expect(&server->peers, publish.id, publish.instance);
-    }
+    peers_recheck(&server->peers);
     return publish.id == server->id && publish.instance == server->instance;
 }
 
@@ -286,6 +284,12 @@ static void apply_conf(struct server *server, index_t index, term_t term, struct
         request_free(request);
     }
     members_sync_peers(server);
+    /* From its own addition on, or from the end of the entries that begin its cluster epoch, this
+     * member may lead. It must then have no link with a member of another epoch. */
+    bool is_added = done == RAFT_CONF_ADD_VOTER || done == RAFT_CONF_ADD_LEARNER;
+    if (index == server->begun.last || (is_added && member == server->id)) {
+        peers_recheck(&server->peers);
+    }
     /* If a cluster epoch begins in this log, its first entries may remove this member and add it
      * again. */
     bool comes_back = index < server->begun.last;

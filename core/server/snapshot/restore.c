@@ -184,7 +184,6 @@ void snapshot_adopt(struct server *server, struct state *state, struct mvcc *mvc
     server->alarms = state->alarms;
     leases_adopt(server, &state->leases);
     access_adopt(server, &state->auth);
-    level_decided(server, slice_str(state->cluster_version));
     server->commit = state->index;
     server->applied = state->index;
     server->applied_told = state->index;
@@ -195,11 +194,7 @@ void snapshot_adopt(struct server *server, struct state *state, struct mvcc *mvc
     server->snapshots.tried = state->index;
     server->snapshots.log_bytes = 0;
     server->snapshots.peak_bytes = mvcc_size(mvcc);
+    level_decided(server, slice_str(state->cluster_version));
     members_sync_peers(server);
-    for (size_t i = 0; i < server->members.count; i++) {
-        const struct member *member = server->members.members[i];
-        if (member->id != server->id && member->instance != 0) {
-            peers_expect(&server->peers, member->id, member->instance);
-        }
-    }
+    peers_recheck(&server->peers);
 }

@@ -80,7 +80,8 @@ struct peer_events {
     enum peer_refusal (*judge)(struct peers *peers, const struct peer_hello *hello);
     /* Called when a peer has accepted this member's hello, with the start, the newest cluster epoch
      * and the feature level that the peer has reported. Returns true if it is the expected member
-     * and may stay connected. If false, the link is dropped and dialled again. */
+     * and may stay connected. If false, the link is dropped and dialled again. peers_recheck calls
+     * it for accepted links, too. */
     bool (*trusts)(struct peers *peers, member_id_t id, const struct peer_start *start,
                    uint64_t epoch, uint8_t level);
     /* Called for each record that another member sent with peers_send. The record begins with
@@ -144,14 +145,11 @@ struct peer_address {
 void peers_set(struct peers *peers, member_id_t id, const struct peer_address *addresses,
                size_t count);
 void peers_remove(struct peers *peers, member_id_t id);
-/* Closes the links with a member whose log ID is not `instance`. Such links were accepted before
- * the user knew the member's log ID; when they are dialled again, `judge` and `trusts` decide
- * anew. */
-void peers_expect(struct peers *peers, member_id_t id, uint32_t instance);
+/* Calls `trusts` again for each open link, with what the peer reported when the link began, and
+ * drops those that it rejects. Call it when this member has learned something that `trusts`
+ * depends on. A peer that has caught up since is accepted when it dials again. */
+void peers_recheck(struct peers *peers);
 
-/* Drops links with members below the feature level. When they are dialled again, `judge` and
- * `trusts` decide anew. */
-void peers_require(struct peers *peers, uint8_t level);
 /* Returns the feature level that the member had at its last link with this process; -1 if there was
  * none. Known only for members that were set with peers_set and not removed since. */
 int peers_level(const struct peers *peers, member_id_t id);

@@ -123,7 +123,7 @@ static void on_tick(struct env_timer *timer)
     struct end *end = timer->data;
     if (++end->ticks == 5000 && end->learns != 0) {
         end->knows_other_as = end->learns;
-        peers_expect(&end->peers, 3 - end->id, end->knows_other_as);
+        peers_recheck(&end->peers);
     }
     int rv = peers_send(&end->peers, 3 - end->id, slice_of(bytes, sizeof(bytes)));
     assert_true(rv == 0 || rv == ERR_CONN_CLOSED);

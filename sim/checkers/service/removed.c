@@ -27,6 +27,13 @@ static const struct oracle_config *config_of(const struct journal *journal,
     return last;
 }
 
+/* True if the process has applied nothing, and so knows no peer's address. A configuration that an
+ * earlier process has reported may have been lost with its unsynced writes. */
+static bool knows_no_peer(const struct journal *journal, const struct member_view *m)
+{
+    return journal_can(journal, SEES_EVENTS) && m->applied == 0;
+}
+
 static bool can_learn_removal(const struct journal *journal, const struct member_view *m,
                               const struct member_view *leader)
 {
@@ -36,7 +43,7 @@ static bool can_learn_removal(const struct journal *journal, const struct member
     bool well = m->running && !m->paused && !m->foreign && m->disk_is_well && !leader->paused &&
                 m->held_threads == 0 && leader->held_threads == 0 && m->cpu_slow_ns == 0 &&
                 leader->cpu_slow_ns == 0;
-    return removed && well && config_has(config, leader->id) &&
+    return removed && well && config_has(config, leader->id) && !knows_no_peer(journal, m) &&
            (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0;
 }
 

@@ -11,6 +11,19 @@ static bool may_hear(const struct service_checkers *checkers, size_t leader, siz
            (m->spec->startable && m->running && !m->paused && (m->open_to & bit(leader)) != 0);
 }
 
+/* Two members have the same ID if one runs with a copy of the other's directory. A voter that the
+ * simulator does not know counts as one that the leader hears. */
+static bool may_hear_voter(const struct service_checkers *checkers, size_t leader, member_id_t id)
+{
+    const struct journal *journal = checkers->journal;
+    for (size_t k = 0; k < journal->member_count; k++) {
+        if (journal->members[k].id == id && may_hear(checkers, leader, k)) {
+            return true;
+        }
+    }
+    return journal_find_member(journal, id) == SIZE_MAX;
+}
+
 static bool leads_unheard(const struct service_checkers *checkers, size_t i)
 {
     const struct member_view *m = &checkers->journal->members[i];
@@ -19,9 +32,7 @@ static bool leads_unheard(const struct service_checkers *checkers, size_t i)
         return false;
     }
     for (size_t v = 0; v < m->config.voter_count; v++) {
-        size_t k = journal_find_member(checkers->journal, m->config.voters[v]);
-        /* A voter that the simulator does not know counts as one that the leader hears. */
-        heard += k == SIZE_MAX || may_hear(checkers, i, k);
+        heard += may_hear_voter(checkers, i, m->config.voters[v]);
     }
     /* A member that stops answers no polls, so its role is not known. One that has applied its own
      * removal stops by itself. */

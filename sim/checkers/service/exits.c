@@ -99,12 +99,28 @@ static bool stopped_as_removed(const struct journal *journal, const struct membe
             removal_was_requested(journal, m->ended_as));
 }
 
+static bool was_recovered(const struct journal *journal)
+{
+    ARRAY_EACH (epoch, journal->epochs) {
+        if (epoch->origin == EPOCH_RECOVERED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A poll does not show the log. It counts as empty if the member has not served with this disk. */
+static bool has_empty_log(const struct journal *journal, const struct member_view *m)
+{
+    return journal_can(journal, SEES_EVENTS) ? m->last == 0 : !m->ever_booted || m->wiped;
+}
+
 /* True if quorated has an empty log, and stops because a restored or forced cluster rejects it: the
  * cluster expects it to have the backup, or does not list it. */
 static bool is_left_out_of_recovery(const struct journal *journal, const struct member_view *m)
 {
     const struct slice error = last_words_error(slice_str(m->last_lines));
-    if (m->exit_code != 1 || m->last != 0 || journal->epochs.count == 1) {
+    if (m->exit_code != 1 || !has_empty_log(journal, m) || !was_recovered(journal)) {
         return false;
     }
     return text_find(error, "restored from a backup, and this member was not") >= 0 ||

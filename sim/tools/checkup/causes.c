@@ -195,6 +195,12 @@ void cause_quote_last_words(struct state_finding *f, const struct profile_member
     }
 }
 
+void cause_explain_election(struct state_finding *f)
+{
+    finding_explain(f, "An election looks the same while it lasts. If a member has only just "
+                       "failed or restarted, repeat the checkup with new data before you act.");
+}
+
 void cause_explain(struct state_finding *f, const struct profile_member *m)
 {
     const struct profile *p = f->advice.profile;

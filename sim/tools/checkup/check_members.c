@@ -53,6 +53,9 @@ static void report_voter(struct cluster_state *s, const struct profile_member *m
         s, CHECK_MEMBER_DOWN, profile_spare(p) <= 0 ? SEVERITY_CRITICAL : SEVERITY_WARNING, "%s",
         cause_title(p, m));
     cause_explain(f, m);
+    if (m->health == HEALTH_NO_LEADER && cause_of(p, m) == NULL) {
+        cause_explain_election(f);
+    }
     explain_directory(f, m);
     if (m->health == HEALTH_UNRESPONSIVE && !origins_overlap(p)) {
         finding_explain(f,

@@ -118,6 +118,9 @@ static void report_no_quorum(struct cluster_state *s)
         finding_add(s, CHECK_NO_QUORUM, SEVERITY_CRITICAL, "%s; %s",
                     too_few ? "the quorum is lost" : "there is no leader", cause);
     finding_explain(f, "Writes and linearizable reads fail.");
+    if (!too_few && explained == 0) {
+        cause_explain_election(f);
+    }
     if (stalled_founder(p) != NULL) {
         finding_explain(f, "A voter counts for the quorum as soon as it is added.");
     }

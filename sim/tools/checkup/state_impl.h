@@ -90,6 +90,8 @@ bool cause_is_own_certificate(const struct profile *p, const struct profile_memb
 /* True if it cannot return with the data that it has. */
 bool cause_needs_replacement(const struct profile_member *m);
 void cause_explain(struct state_finding *f, const struct profile_member *m);
+/* For a missing leader without a known cause: adds that an election may be under way. */
+void cause_explain_election(struct state_finding *f);
 /* Appends the last line of the member, and that of its supervisor, if the files have them. */
 void cause_quote_last_words(struct state_finding *f, const struct profile_member *m);
 /* Adds the steps that bring it back with its data, or else says what has to be decided. */

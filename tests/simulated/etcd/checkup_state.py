@@ -378,6 +378,17 @@ class Members(Case):
         self.metrics["cy"].update({"etcd_server_has_leader": 0, link("cy", "ann"): 0})
         self.assert_first("cy is cut off", ["firewalls"], ["systemctl"])
 
+    def test_a_missing_leader_may_be_an_election_unless_the_quorum_is_lost(self):
+        def said():
+            return " ".join(self.checkup("--only", "state").stdout.split())
+
+        self.status["cy"]["leader"] = self.metrics["cy"]["etcd_server_has_leader"] = 0
+        self.assertRegex(said(), "cy is cut off.*An election looks the same")
+        self.lose_quorum(ann="")
+        self.assertRegex(said(), "do not elect one.*An election looks the same")
+        self.lose_quorum(bob="")
+        self.assertNotIn("An election", said())
+
     def test_an_outdated_flag_is_not_taken_for_a_move(self):
         command = "etcd --initial-advertise-peer-urls http://cy:99 --listen-peer-urls http://0.0.0.0:"
         self.files["cy/etcd.service"] = command + "2380"

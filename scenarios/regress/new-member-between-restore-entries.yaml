@@ -21,6 +21,7 @@ timeline:
   - {at: 3050ms, disk: {member: n1, fail: {op: rename, count: 1}}, for: 500ms}
   - {at: 4s, ctl: "member add n2 --peer-urls=${n2.peer}", via: n1, expect: ok}
   - {start: n2}
-  - {when: applied(n2) == 6, within: 3s, pause: n2, for: 1s}
+  - {when: applied(n2) == 6, within: 3s, power-off: n2}
+  - {at: 6s, start: n2}
   - {at: 9s, ctl: get color, via: n2, expect: {stdout: "color\nblue\n"}}
 until: 10s

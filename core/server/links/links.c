@@ -29,10 +29,12 @@ bool links_is_published(const struct server *server)
     return own != NULL && own->instance == server->instance;
 }
 
-static bool awaits_addition(const struct server *server)
+/* True if this member has yet to apply its own addition, or entries that begin its epoch. */
+static bool is_joining(const struct server *server)
 {
-    return membership_find(&server->members, server->id) == NULL &&
-           !membership_is_removed(&server->members, server->id);
+    return server->applied < server->begun.last ||
+           (membership_find(&server->members, server->id) == NULL &&
+            !membership_is_removed(&server->members, server->id));
 }
 
 /* True if this member is new, and its member list may be from before the peer's cluster epoch, or
@@ -42,7 +44,7 @@ static bool awaits_addition(const struct server *server)
 static bool knows_better(const struct server *server, uint64_t epoch)
 {
     if (epoch != 0 && epoch == server->members.epoch) {
-        return awaits_addition(server);
+        return is_joining(server);
     }
     return membership_epoch_is_newer(epoch, server->members.epoch) && !links_is_published(server);
 }

@@ -285,7 +285,7 @@ static void apply_conf(struct server *server, index_t index, term_t term, struct
     }
     members_sync_peers(server);
     /* From its own addition on, or from the end of the entries that begin its cluster epoch, this
-     * member may lead. It must then have no link with a member of another epoch. */
+     * member may lead. It must then have no link with a member of an earlier or rival epoch. */
     bool is_added = done == RAFT_CONF_ADD_VOTER || done == RAFT_CONF_ADD_LEARNER;
     if (index == server->begun.last || (is_added && member == server->id)) {
         peers_recheck(&server->peers);

@@ -109,7 +109,8 @@ static bool was_recovered(const struct journal *journal)
     return false;
 }
 
-/* A poll does not show the log. It counts as empty if the member has not served with this disk. */
+/* A poll does not show the log. It counts as empty until the member has served with its present
+ * disk, flags and binary. */
 static bool has_empty_log(const struct journal *journal, const struct member_view *m)
 {
     return journal_can(journal, SEES_EVENTS) ? m->last == 0 : !m->ever_booted || m->wiped;

@@ -27,8 +27,8 @@ static const struct oracle_config *config_of(const struct journal *journal,
     return last;
 }
 
-/* True if the process has applied nothing, and so knows no peer's address. A configuration that an
- * earlier process has reported may have been lost with its unsynced writes. */
+/* True if the process has applied nothing, so that after a restart it knows no peer's address. The
+ * configuration that an earlier process has reported may have been lost with unsynced writes. */
 static bool knows_no_peer(const struct journal *journal, const struct member_view *m)
 {
     return journal_can(journal, SEES_EVENTS) && m->applied == 0;

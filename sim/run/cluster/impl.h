@@ -102,6 +102,8 @@ void recovery_note_end(struct member *m);
 /* Returns the command that has certainly written the member's data directory; NULL: none has. */
 const struct backup_command *restore_of(const struct member *m);
 void restore_note_start(struct member *m);
+/* True if a restore has listed the member, and it has exited because it lacks the backup. */
+bool restore_has_left_out(const struct member *m);
 void restore_check_id(const struct member *m, member_id_t id);
 /* To be called with OBS_SNAPSHOT. Raft's rules accept a first state with the asked revision. */
 void restore_check_bump(const struct member *m, const struct obs_event *e);

@@ -26,10 +26,23 @@ static struct slice take(struct slice *rest, const char *separator)
     return all;
 }
 
-/* A member that keeps its ID is no new one, for instance one whose disk was emptied. */
+static bool has_run_as(const struct member *m, member_id_t id)
+{
+    const struct journal *journal = m->cluster->journal;
+    for (size_t i = 0; i < journal->epoch_moves.count; i++) {
+        const struct epoch_move *move = &journal->epoch_moves.items[i];
+        if (move->index == m->index && move->member == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member that keeps its ID is no new one, for instance one whose disk was emptied. Nor is one
+ * that gets back its ID of an earlier cluster epoch. */
 static void set_id(struct member *m, member_id_t id)
 {
-    m->joined = id == m->added_id ? m->joined : id == m->view->id;
+    m->joined = id == m->added_id ? m->joined : id == m->view->id || has_run_as(m, id);
     m->added_id = id;
     m->view->id = m->view->running ? m->view->id : id;
     member_note_old_data(m);

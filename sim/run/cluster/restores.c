@@ -44,6 +44,22 @@ void restore_note_start(struct member *m)
     }
 }
 
+bool restore_has_left_out(const struct member *m)
+{
+    const char *words = m->view->last_lines;
+    if (m->view->running || words == NULL ||
+        strstr(words, "restored from a backup, and this member was not") == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < m->cluster->backups.count; i++) {
+        const struct backup_command *c = &m->cluster->backups.items[i];
+        if (c->dir != NULL && m->view->id == founder_id(m->spec->peer_url, c->token)) {
+            return m->view->last == 0;
+        }
+    }
+    return false;
+}
+
 static void evaluate(const struct member *m, bool held, const char *mistake)
 {
     struct journal *journal = m->cluster->journal;

@@ -10,13 +10,18 @@
 #define DIFFERING_NS  (600 * MS_NS) /* after which polls prove a divergence (divergence.c) */
 #define LOOKS_PATIENT 200           /* after so many looks, misleading processes are stopped */
 
+static bool refuses_to_run(const struct member *m)
+{
+    return m->rejects_log || restore_has_left_out(m);
+}
+
 /* True if the member may never catch up, or may rightly refuse to start, because its disk lost or
  * damaged durable data: before the process started and it is still fetching, or since then and the
  * member has to start again. */
 static bool may_lack_data(const struct member *m)
 {
     bool restarts = !m->view->running && machine_disk_totals(m->host).losses != m->disk_losses;
-    return restarts || m->rejects_log || (m->view->lacks_writes && m->view->fetching);
+    return restarts || refuses_to_run(m) || (m->view->lacks_writes && m->view->fetching);
 }
 
 /* True if the member has data with which it has to work in the current epoch. */
@@ -271,7 +276,7 @@ static bool choose(struct settle *s)
     }
     for (size_t i = 0; i < s->cluster->member_count; i++) {
         const struct member *m = &s->cluster->members[i];
-        if (m->rejects_log || m->view->kept_down || m->view->deaf_to_clients) {
+        if (refuses_to_run(m) || m->view->kept_down || m->view->deaf_to_clients) {
             s->set &= ~bit(i);
         }
     }

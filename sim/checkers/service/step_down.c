@@ -11,17 +11,20 @@ static bool may_hear(const struct service_checkers *checkers, size_t leader, siz
            (m->spec->startable && m->running && !m->paused && (m->open_to & bit(leader)) != 0);
 }
 
-/* Two members have the same ID if one runs with a copy of the other's directory. A voter that the
- * simulator does not know counts as one that the leader hears. */
+/* A copy of the voter's directory counts as the voter, if it runs in the leader's cluster epoch. A
+ * voter that the simulator does not know counts as one that the leader hears. */
 static bool may_hear_voter(const struct service_checkers *checkers, size_t leader, member_id_t id)
 {
     const struct journal *journal = checkers->journal;
+    const size_t voter = journal_find_member(journal, id);
     for (size_t k = 0; k < journal->member_count; k++) {
-        if (journal->members[k].id == id && may_hear(checkers, leader, k)) {
+        const struct member_view *m = &journal->members[k];
+        const bool is_copy = m->id == id && m->epoch == journal->members[leader].epoch;
+        if ((k == voter || is_copy) && may_hear(checkers, leader, k)) {
             return true;
         }
     }
-    return journal_find_member(journal, id) == SIZE_MAX;
+    return voter == SIZE_MAX;
 }
 
 static bool leads_unheard(const struct service_checkers *checkers, size_t i)

@@ -27,13 +27,6 @@ static const struct oracle_config *config_of(const struct journal *journal,
     return last;
 }
 
-/* True if the process has applied nothing, so that after a restart it knows no peer's address. The
- * configuration that an earlier process has reported may have been lost with unsynced writes. */
-static bool knows_no_peer(const struct journal *journal, const struct member_view *m)
-{
-    return journal_can(journal, SEES_EVENTS) && m->applied == 0;
-}
-
 static bool can_learn_removal(const struct journal *journal, const struct member_view *m,
                               const struct member_view *leader)
 {
@@ -43,7 +36,7 @@ static bool can_learn_removal(const struct journal *journal, const struct member
     bool well = m->running && !m->paused && !m->foreign && m->disk_is_well && !leader->paused &&
                 m->held_threads == 0 && leader->held_threads == 0 && m->cpu_slow_ns == 0 &&
                 leader->cpu_slow_ns == 0;
-    return removed && well && config_has(config, leader->id) && !knows_no_peer(journal, m) &&
+    return removed && well && config_has(config, leader->id) &&
            (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0;
 }
 
@@ -64,6 +57,9 @@ static bool knows_address(const struct facts *facts, const struct member_view *m
 {
     const struct journal *journal = facts->journal;
     const struct member_facts *known = &facts->members[m->index];
+    if (journal_can(journal, SEES_EVENTS) && m->applied == 0) {
+        return false; /* a power failure has undone the configuration that it had reported */
+    }
     if (journal->s->dns.count > 0 || leader->moved_to == NULL || known->prompt.count == 0) {
         return journal->s->dns.count == 0 && leader->moved_to == NULL;
     }

@@ -57,7 +57,7 @@
       "a write needs over a quarter of the election timeout")                                   \
     X(ADDRESSES, "known-addresses",                                                             \
       "the scenario has no `dns`, and the member knows the leader's address",                   \
-      "`dns` or a change of address makes the addresses uncertain")                             \
+      "`dns`, a change of address or a lost log makes the addresses uncertain")                 \
     X(FEATURE_LEVEL, "feature-level", "the cluster has the feature level for the request",      \
       "a member had not served yet, or had --max-feature-level")                                \
     X(LONE_REQUEST, "lone-request",                                                             \
